@@ -8,8 +8,8 @@ namespace Shop;
 internal sealed record Order(string Id, string Customer, long Cents)
 {
     /// <summary>What is wrong with it; null when nothing is.</summary>
-    public string? Check() =>
-        CheckId(Id)
+    public string? Validate() =>
+        ValidateId(Id)
         ?? (
             string.IsNullOrWhiteSpace(Customer) ? "customer is missing."
             : Cents < 1 ? "cents must be at least 1."
@@ -17,14 +17,14 @@ internal sealed record Order(string Id, string Customer, long Cents)
         );
 
     /// <summary>What is wrong with a reason to give an order up; null when nothing is.</summary>
-    public static string? CheckReason(string? reason) =>
+    public static string? ValidateReason(string? reason) =>
         reason is null or { Length: > 0 and <= 400 } && reason?.Any(char.IsControl) != true
             ? null
             : "reason must be 1 to 400 characters on one line.";
 
     /// <summary>What is wrong with an order's id; null when nothing is.</summary>
-    public static string? CheckId(string? id) =>
-        id is { Length: > 0 and <= 64 } && id.All(letter => char.IsAsciiLetterOrDigit(letter) || letter == '-')
+    public static string? ValidateId(string? id) =>
+        id is { Length: > 0 and <= 64 } && id.All(character => char.IsAsciiLetterOrDigit(character) || character == '-')
             ? null
             : "id must be 1 to 64 letters, digits and dashes.";
 }

@@ -16,13 +16,13 @@ else
 }
 
 builder.Services.AddSingleton(new ShopDatabase(Path.Combine(builder.Environment.ContentRootPath, "shop.db")));
-builder.Services.AddSingleton<InvoiceBook>();
+builder.Services.AddSingleton<InvoiceService>();
 builder.Services.AddSingleton<TimeProvider>(new ShopClock(builder.Configuration["TimeZone"]));
 
 var app = builder.Build();
-app.MapGet("/", ShopPage.Show);
-app.MapPost("/orders", ShopRoutes.PlaceAsync);
-app.MapPost("/orders/{id}/cancel", ShopRoutes.CancelAsync);
-app.MapGet("/documents", (InvoiceBook book) => book.List());
+app.MapGet("/", ShopPage.Render);
+app.MapPost("/orders", ShopEndpoints.PlaceOrderAsync);
+app.MapPost("/orders/{id}/cancel", ShopEndpoints.CancelOrderAsync);
+app.MapGet("/documents", (InvoiceService invoices) => invoices.ListDocuments());
 app.MapHealthChecks("/health");
 await app.RunAsync();

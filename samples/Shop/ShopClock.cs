@@ -1,9 +1,9 @@
 namespace Shop;
 
 /// <summary>The time where the shop is, wherever its servers are.</summary>
-/// <param name="zone">Such as <c>Europe/Berlin</c>; null for the zone of this machine.</param>
-internal sealed class ShopClock(string? zone) : TimeProvider
+/// <param name="timeZoneId">Such as <c>Europe/Berlin</c>; null for the zone of this machine.</param>
+internal sealed class ShopClock(string? timeZoneId) : TimeProvider
 {
     public override TimeZoneInfo LocalTimeZone { get; } =
-        zone is null ? TimeZoneInfo.Local : TimeZoneInfo.FindSystemTimeZoneById(zone);
+        timeZoneId is null ? TimeZoneInfo.Local : TimeZoneInfo.FindSystemTimeZoneById(timeZoneId);
 }

@@ -5,29 +5,29 @@ namespace Shop;
 /// <summary>The shop's database: one SQLite file.</summary>
 internal sealed class ShopDatabase : IDisposable
 {
-    private readonly string _connection;
+    private readonly string _connectionString;
 
     public ShopDatabase(string path)
     {
-        _connection = new SqliteConnectionStringBuilder { DataSource = path, DefaultTimeout = 30 }.ToString();
-        using var connection = Open();
-        using var create = connection.CreateCommand();
-        create.CommandText = """
+        _connectionString = new SqliteConnectionStringBuilder { DataSource = path, DefaultTimeout = 30 }.ToString();
+        using var connection = OpenConnection();
+        using var command = connection.CreateCommand();
+        command.CommandText = """
             CREATE TABLE IF NOT EXISTS documents (number TEXT PRIMARY KEY, date TEXT NOT NULL, order_id TEXT NOT NULL, customer TEXT NOT NULL, cents INTEGER NOT NULL, takes_back TEXT);
             CREATE TABLE IF NOT EXISTS given_up (order_id TEXT PRIMARY KEY);
             CREATE UNIQUE INDEX IF NOT EXISTS one_of_each ON documents (order_id, takes_back IS NOT NULL);
             """;
-        create.ExecuteNonQuery();
+        command.ExecuteNonQuery();
     }
 
     /// <summary>Whoever writes has it.</summary>
-    public SemaphoreSlim Writer { get; } = new(1);
+    public SemaphoreSlim WriteLock { get; } = new(1);
 
-    public void Dispose() => Writer.Dispose();
+    public void Dispose() => WriteLock.Dispose();
 
-    public SqliteConnection Open()
+    public SqliteConnection OpenConnection()
     {
-        var connection = new SqliteConnection(_connection);
+        var connection = new SqliteConnection(_connectionString);
         connection.Open();
         return connection;
     }

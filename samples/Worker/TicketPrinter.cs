@@ -9,12 +9,12 @@ namespace Worker;
 internal sealed partial class TicketPrinter(
     IOrdoClient ordo,
     IConfiguration configuration,
-    IHostApplicationLifetime program,
-    ILogger<TicketPrinter> log
+    IHostApplicationLifetime lifetime,
+    ILogger<TicketPrinter> logger
 ) : BackgroundService
 {
-    private readonly ISequence _tickets = ordo.Sequence("tickets");
-    private readonly TimeSpan _every = configuration.GetValue("Every", TimeSpan.FromSeconds(1));
+    private readonly ISequence _tickets = ordo.GetSequence("tickets");
+    private readonly TimeSpan _interval = configuration.GetValue("Every", TimeSpan.FromSeconds(1));
     private readonly int _count = configuration.GetValue("Count", int.MaxValue);
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
@@ -23,54 +23,54 @@ internal sealed partial class TicketPrinter(
         {
             await PrintAsync(stoppingToken);
         }
-        catch (OrdoRefusedException refused)
+        catch (OrdoRejectedException rejection)
         {
             // Asking again changes nothing: the numbers are used up, or the cluster is another one. Somebody has to see
             // to it.
-            LogRefused(refused.Message);
+            LogRejected(rejection.Message);
             Environment.ExitCode = 1;
         }
 
-        program.StopApplication();
+        lifetime.StopApplication();
     }
 
-    private async Task PrintAsync(CancellationToken stopping)
+    private async Task PrintAsync(CancellationToken stoppingToken)
     {
-        using var timer = new PeriodicTimer(_every);
-        for (var printed = 0; printed < _count && !stopping.IsCancellationRequested; )
+        using var timer = new PeriodicTimer(_interval);
+        for (var printed = 0; printed < _count && !stoppingToken.IsCancellationRequested; )
         {
-            if (await TryPrintAsync(stopping))
+            if (await TryPrintAsync(stoppingToken))
             {
                 printed++;
             }
 
-            await timer.WaitForNextTickAsync(stopping);
+            await timer.WaitForNextTickAsync(stoppingToken);
         }
     }
 
-    private async Task<bool> TryPrintAsync(CancellationToken stopping)
+    private async Task<bool> TryPrintAsync(CancellationToken stoppingToken)
     {
         try
         {
-            Console.WriteLine($"ticket {await _tickets.NextAsync(stopping)}");
+            Console.WriteLine($"ticket {await _tickets.NextAsync(stoppingToken)}");
             return true;
         }
         catch (OrdoCanceledException canceled)
         {
             // The program stops while a number is on its way. Nobody will have it, so it is told here.
             var outcome = await canceled.Outcome.ContinueWith(
-                done => done.IsCompletedSuccessfully ? $"{done.Result}" : "none that is known of",
+                task => task.IsCompletedSuccessfully ? $"{task.Result}" : "none that is known of",
                 TaskScheduler.Default
             );
-            LogUnused(outcome);
+            LogUnusedTicket(outcome);
             return false;
         }
-        catch (OrdoNotDoneException failure) when (failure is not OrdoRefusedException)
+        catch (OrdoUnavailableException failure) when (failure is not OrdoRejectedException)
         {
             LogFailed(failure.Message);
             return false;
         }
-        catch (OrdoUnknownException failure)
+        catch (OrdoOutcomeUnknownException failure)
         {
             // A ticket without a key: if a number was given, nobody has it. Where that matters, use a key.
             LogFailed(failure.Message);
@@ -82,8 +82,8 @@ internal sealed partial class TicketPrinter(
     private partial void LogFailed(string reason);
 
     [LoggerMessage(Level = LogLevel.Error, Message = "No more tickets: {Reason}")]
-    private partial void LogRefused(string reason);
+    private partial void LogRejected(string reason);
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "Stopped on the way: ticket {Outcome} stays unused.")]
-    private partial void LogUnused(string outcome);
+    private partial void LogUnusedTicket(string outcome);
 }

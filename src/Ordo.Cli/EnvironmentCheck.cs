@@ -34,7 +34,7 @@ internal static class EnvironmentCheck
     /// Whether the command runs members. Other commands run often and in scripts, so they warn only about a name that
     /// resembles a known one.
     /// </param>
-    public static IEnumerable<string> Warnings(IEnumerable<string> variables, bool runsMembers)
+    public static IEnumerable<string> GetWarnings(IEnumerable<string> variables, bool runsMembers)
     {
         foreach (var name in variables.Where(IsUnknown).Order(StringComparer.Ordinal))
         {
@@ -42,8 +42,8 @@ internal static class EnvironmentCheck
             var isForApplication = name.StartsWith(ApplicationPrefix, StringComparison.OrdinalIgnoreCase);
             if (runsMembers || (similar is not null && !isForApplication))
             {
-                var advice = similar is null ? "docs/OPERATIONS.md lists the settings." : $"Did you mean {similar}?";
-                yield return $"warning: The environment variable {name} is not a setting and is ignored. {advice}";
+                var hint = similar is null ? "docs/OPERATIONS.md lists the settings." : $"Did you mean {similar}?";
+                yield return $"warning: The environment variable {name} is not a setting and is ignored. {hint}";
             }
         }
     }

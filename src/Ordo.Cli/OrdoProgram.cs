@@ -19,11 +19,11 @@ internal static class OrdoProgram
     /// <summary>
     /// The verbs in the order of the help text. Only the one that is called is built, or all to list them.
     /// </summary>
-    private static readonly (string Name, Func<Verb> Create)[] Verbs =
+    private static readonly (string Name, Func<CliCommand> Create)[] Commands =
     [
         ("up", UpCommand.Create),
         ("serve", ServeCommand.Create),
-        ("next", NextVerb.Create),
+        ("next", NextCliCommand.Create),
         ("client", ClientCommand.Create),
         ("seq", SeqCommand.Create),
         ("topic", TopicCommand.Create),
@@ -36,19 +36,19 @@ internal static class OrdoProgram
         ("bench", BenchCommand.Create),
         ("demo", DemoCommand.Create),
         ("lab", LabCommand.Create),
-        .. SystemVerbs.All,
+        .. SystemCommands.All,
         ("completion", CompletionCommand.Create),
     ];
 
     /// <summary>Runs the verb that the arguments name: one of these, or of those that another program adds.</summary>
-    public static int Run(string[] args, params (string Name, Func<Verb> Create)[] more)
+    public static int Run(string[] args, params (string Name, Func<CliCommand> Create)[] extraCommands)
     {
         StandardOutput.Install();
-        var parsed = Root(args, [.. Verbs, .. more])
+        var parsed = CreateRootCommand(args, [.. Commands, .. extraCommands])
             .Parse(args, new ParserConfiguration { ResponseFileTokenReplacer = null });
         if (parsed.Action is null or ParseErrorAction)
         {
-            return Fail(UsageLine(parsed), CommandException.Usage);
+            return Fail(FormatUsageError(parsed), CommandException.UsageExitCode);
         }
 
         WarnAboutEnvironment(args);
@@ -65,53 +65,57 @@ internal static class OrdoProgram
         }
         catch (OutputClosedException)
         {
-            return CommandException.Failed;
+            return CommandException.FailureExitCode;
         }
         catch (Exception failure)
             when (failure is IOException or UnauthorizedAccessException or SocketException or OrdoException)
         {
-            return Fail(failure.Message, CommandException.Failed);
+            return Fail(failure.Message, CommandException.FailureExitCode);
         }
     }
 
     private static void WarnAboutEnvironment(string[] args)
     {
         // The parent of a child process has warned already, and shell completion must stay silent.
-        if (args is not [var command, ..] || command.StartsWith('[') || args.Contains(ParentPipe.Word))
+        if (
+            args is not [var commandName, ..]
+            || commandName.StartsWith('[')
+            || args.Contains(ParentWatcher.ChildArgument)
+        )
         {
             return;
         }
 
         var variables = Environment.GetEnvironmentVariables().Keys.Cast<string>();
-        foreach (var warning in EnvironmentCheck.Warnings(variables, runsMembers: command is "serve" or "up"))
+        foreach (var warning in EnvironmentCheck.GetWarnings(variables, runsMembers: commandName is "serve" or "up"))
         {
-            ErrorLine.Tell(warning);
+            StandardError.WriteLine(warning);
         }
     }
 
-    private static RootCommand Root(string[] args, (string Name, Func<Verb> Create)[] verbs)
+    private static RootCommand CreateRootCommand(string[] args, (string Name, Func<CliCommand> Create)[] commands)
     {
         var root = new RootCommand("Ordo puts the same things in the same order on every server.");
         root.Directives.Clear();
         root.Directives.Add(new SuggestDirective());
-        var isVerb = args.Length > 0 && Array.Exists(verbs, verb => verb.Name == args[0]);
-        foreach (var (name, create) in verbs)
+        var isKnownCommand = args.Length > 0 && Array.Exists(commands, command => command.Name == args[0]);
+        foreach (var (name, create) in commands)
         {
-            if (!isVerb || args[0] == name)
+            if (!isKnownCommand || args[0] == name)
             {
                 root.Add(create());
             }
         }
 
         var help = root.Options.OfType<HelpOption>().Single();
-        help.Action = new HelpWithExamples((HelpAction)help.Action!);
+        help.Action = new HelpWithExamplesAction((HelpAction)help.Action!);
         return root;
     }
 
     /// <summary>Turns what is wrong with a call into one line that says what to do.</summary>
-    private static string UsageLine(ParseResult parsed)
+    private static string FormatUsageError(ParseResult parsed)
     {
-        var path = PathOf(parsed.CommandResult);
+        var path = GetCommandPath(parsed.CommandResult);
         var error = parsed.Errors.Count > 0 ? parsed.Errors[0].Message : "Required command was not provided.";
         if (parsed.CommandResult.Command is { Action: null, Subcommands.Count: > 0 })
         {
@@ -124,12 +128,14 @@ internal static class OrdoProgram
         return $"{error.ReplaceLineEndings(" ").TrimEnd('.')}; see '{path} --help'.";
     }
 
-    private static string PathOf(CommandResult verb) =>
-        verb.Parent is CommandResult parent ? $"{PathOf(parent)} {verb.Command.Name}" : verb.Command.Name;
+    private static string GetCommandPath(CommandResult command) =>
+        command.Parent is CommandResult parent
+            ? $"{GetCommandPath(parent)} {command.Command.Name}"
+            : command.Command.Name;
 
-    private static int Fail(string line, int exitCode)
+    private static int Fail(string message, int exitCode)
     {
-        ErrorLine.Tell(line);
+        StandardError.WriteLine(message);
         return exitCode;
     }
 }

@@ -17,8 +17,8 @@ internal sealed record ClientSettings(
     Random Random
 )
 {
-    private static readonly TimeSpan Shortest = TimeSpan.FromMilliseconds(10);
-    private static readonly TimeSpan Longest = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan MinTimeout = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan MaxTimeout = TimeSpan.FromMinutes(10);
 
     /// <summary>What says who asks; null for nothing.</summary>
     public string? Token { get; init; }
@@ -26,46 +26,56 @@ internal sealed record ClientSettings(
     public X509Certificate2? Certificate { get; init; }
 
     /// <summary>How long other listed members may take, before the first id, to say which cluster is theirs.</summary>
-    public TimeSpan CompareTimeout { get; init; } = TimeSpan.FromMilliseconds(250);
+    public TimeSpan ClusterIdCheckTimeout { get; init; } = TimeSpan.FromMilliseconds(250);
 
     /// <summary>
     /// How long a client that is closed takes to end its sessions; those left end by themselves after a day.
     /// </summary>
-    public TimeSpan EndTimeout { get; init; } = TimeSpan.FromMilliseconds(500);
+    public TimeSpan CloseSessionTimeout { get; init; } = TimeSpan.FromMilliseconds(500);
 
-    private readonly long _epoch = Clock.GetTimestamp();
+    private readonly long _createdAt = Clock.GetTimestamp();
 
     /// <summary>The time-out in units of the clock's timestamps.</summary>
     public long TimeoutTicks { get; } = (long)(Timeout.TotalSeconds * Clock.TimestampFrequency);
 
     /// <summary>The time since the client was made.</summary>
-    public TimeSpan Now => Clock.GetElapsedTime(_epoch);
+    public TimeSpan Elapsed => Clock.GetElapsedTime(_createdAt);
 
     /// <summary>Everything that is wrong with the options, a line each: key, value and what is allowed.</summary>
-    public static List<string> Problems(OrdoClientOptions options) =>
+    public static List<string> Validate(OrdoClientOptions options) =>
         [
             .. options
                 .Endpoints.Where(endpoint => !MemberAddress.TryParse(endpoint, out _))
                 .Select(endpoint =>
                     $"Endpoints has '{endpoint}'; allowed: host:port, http://host:port or https://host:port."
                 ),
-            .. ProblemOfCertificate(options),
-            .. ProblemOf(nameof(options.Timeout), options.Timeout, Shortest, Longest),
-            .. ProblemOf(nameof(options.ConnectTimeout), options.ConnectTimeout, Shortest, TimeSpan.FromMinutes(1)),
-            .. ProblemOf(nameof(options.StallTimeout), options.StallTimeout, TimeSpan.FromMilliseconds(100), Longest),
-            .. ProblemOf(nameof(options.MaxBackoff), options.MaxBackoff, Shortest, Longest),
+            .. ValidateCertificate(options),
+            .. ValidateRange(nameof(options.Timeout), options.Timeout, MinTimeout, MaxTimeout),
+            .. ValidateRange(
+                nameof(options.ConnectTimeout),
+                options.ConnectTimeout,
+                MinTimeout,
+                TimeSpan.FromMinutes(1)
+            ),
+            .. ValidateRange(
+                nameof(options.StallTimeout),
+                options.StallTimeout,
+                TimeSpan.FromMilliseconds(100),
+                MaxTimeout
+            ),
+            .. ValidateRange(nameof(options.MaxBackoff), options.MaxBackoff, MinTimeout, MaxTimeout),
         ];
 
-    public static ClientSettings Of(OrdoClientOptions options, TimeProvider clock, Random random)
+    public static ClientSettings FromOptions(OrdoClientOptions options, TimeProvider clock, Random random)
     {
-        var problems = Problems(options);
-        if (problems.Count > 0)
+        var errors = Validate(options);
+        if (errors.Count > 0)
         {
-            throw new ArgumentException(string.Join(" ", problems), nameof(options));
+            throw new ArgumentException(string.Join(" ", errors), nameof(options));
         }
 
         var endpoints = new List<Uri>();
-        foreach (var endpoint in options.Endpoints.Count == 0 ? MemberAddress.Default : [.. options.Endpoints])
+        foreach (var endpoint in options.Endpoints.Count == 0 ? MemberAddress.DefaultEndpoints : [.. options.Endpoints])
         {
             _ = MemberAddress.TryParse(endpoint, out var address);
             endpoints.Add(address);
@@ -89,7 +99,7 @@ internal sealed record ClientSettings(
         };
     }
 
-    private static string[] ProblemOfCertificate(OrdoClientOptions options)
+    private static string[] ValidateCertificate(OrdoClientOptions options)
     {
         try
         {
@@ -108,6 +118,6 @@ internal sealed record ClientSettings(
         }
     }
 
-    private static string[] ProblemOf(string name, TimeSpan value, TimeSpan least, TimeSpan most) =>
-        value >= least && value <= most ? [] : [$"{name} is {value}; allowed: {least} to {most}."];
+    private static string[] ValidateRange(string name, TimeSpan value, TimeSpan min, TimeSpan max) =>
+        value >= min && value <= max ? [] : [$"{name} is {value}; allowed: {min} to {max}."];
 }

@@ -14,13 +14,13 @@ public interface IOrdoClient : IAsyncDisposable
     /// Whether <c>NextAsync</c> of an unknown sequence is refused instead of creating it.
     /// </param>
     /// <exception cref="ArgumentException">That is no name of a sequence.</exception>
-    ISequence Sequence(string name, bool mustExist = false);
+    ISequence GetSequence(string name, bool mustExist = false);
 
     /// <summary>All sequences in the ordinal order of their names.</summary>
     /// <remarks>They are read in pages: one that is created or removed meanwhile may be there or not.</remarks>
-    /// <exception cref="OrdoNotDoneException">No member answered in time.</exception>
+    /// <exception cref="OrdoUnavailableException">No member answered in time.</exception>
     IAsyncEnumerable<SequenceInfo> ListSequencesAsync(
-        ReadLevel read = ReadLevel.Linearizable,
+        ReadLevel readLevel = ReadLevel.Linearizable,
         CancellationToken cancellationToken = default
     );
 
@@ -31,14 +31,14 @@ public interface IOrdoClient : IAsyncDisposable
     /// Whether an unknown topic is an error. By default, publishing creates the topic and reading waits for it.
     /// </param>
     /// <exception cref="ArgumentException">That is no name of a topic.</exception>
-    ITopic Topic(string name, bool mustExist = false);
+    ITopic GetTopic(string name, bool mustExist = false);
 
     /// <summary>
     /// All topics in the ordinal order of their names, read in pages as <see cref="ListSequencesAsync"/> reads.
     /// </summary>
-    /// <exception cref="OrdoNotDoneException">No member answered in time.</exception>
+    /// <exception cref="OrdoUnavailableException">No member answered in time.</exception>
     IAsyncEnumerable<TopicInfo> ListTopicsAsync(
-        ReadLevel read = ReadLevel.Linearizable,
+        ReadLevel readLevel = ReadLevel.Linearizable,
         CancellationToken cancellationToken = default
     );
 
@@ -46,28 +46,28 @@ public interface IOrdoClient : IAsyncDisposable
     /// <remarks>
     /// It answers without a leader, too, and while its cluster is being formed, without a <see cref="ClusterInfo.Id"/>.
     /// </remarks>
-    /// <exception cref="OrdoNotDoneException">No member answered in time.</exception>
+    /// <exception cref="OrdoUnavailableException">No member answered in time.</exception>
     Task<ClusterInfo> DescribeClusterAsync(CancellationToken cancellationToken = default);
 }
 
 /// <summary>A cluster as one of its members sees it.</summary>
 /// <param name="Id">The cluster's id, made once when it was formed; null while it is not formed.</param>
-/// <param name="Leader">The number of the leader; null when none is known.</param>
+/// <param name="LeaderId">The number of the leader; null when none is known.</param>
 /// <param name="Term">The term the leader was elected in.</param>
-/// <param name="AnsweredBy">The member that answered.</param>
+/// <param name="RespondingMemberId">The member that answered.</param>
 /// <param name="Members">All members by number.</param>
 public sealed record ClusterInfo(
     Guid? Id,
-    int? Leader,
+    int? LeaderId,
     long Term,
-    int AnsweredBy,
+    int RespondingMemberId,
     IReadOnlyList<ClusterMember> Members
 );
 
 /// <summary>One member of a cluster.</summary>
 /// <param name="Id">Its number.</param>
 /// <param name="Role"><c>leader</c>, <c>follower</c>, <c>candidate</c>, <c>joining</c> or <c>unreachable</c>.</param>
-/// <param name="Voter">Whether it has a vote.</param>
-/// <param name="Applied">The last log entry that its state has applied, as far as the answering member knows.</param>
+/// <param name="IsVoter">Whether it has a vote.</param>
+/// <param name="AppliedIndex">The last log entry that its state has applied, as far as the answering member knows.</param>
 /// <param name="Address">Host and port of its API.</param>
-public sealed record ClusterMember(int Id, string Role, bool Voter, long Applied, string Address);
+public sealed record ClusterMember(int Id, string Role, bool IsVoter, long AppliedIndex, string Address);

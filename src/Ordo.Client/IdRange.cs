@@ -13,16 +13,16 @@ namespace Ordo.Client;
 public readonly record struct IdRange(long First, long Last, long Step = 1) : IReadOnlyCollection<long>
 #pragma warning restore CA1710
 {
-    private const char Between = '\n'; // No format has it.
+    private const char Separator = '\n'; // No format has it.
 
     // Strings as they came, so that equal ranges are equal, and nobody pays for what he does not look at.
-    private readonly string? _texts;
+    private readonly string? _formattedNumbers;
     private readonly string? _date;
 
-    /// <param name="texts">Each number as it is printed, a line each.</param>
+    /// <param name="formattedNumbers">Each number as it is printed, a line each.</param>
     /// <param name="date">The date in the form of ISO 8601.</param>
-    internal IdRange(long first, long last, string texts, string date)
-        : this(first, last) => (_texts, _date) = (texts, date);
+    internal IdRange(long first, long last, string formattedNumbers, string date)
+        : this(first, last) => (_formattedNumbers, _date) = (formattedNumbers, date);
 
     /// <summary>
     /// Whether the key had these ids before this call: another one was given them, and may have used them or not.
@@ -30,20 +30,20 @@ public readonly record struct IdRange(long First, long Last, long Step = 1) : IR
     /// <remarks>
     /// The client's own repeats do not count. False is no proof that the key was new: an answer may have been lost.
     /// </remarks>
-    public bool Repeated { get; init; }
+    public bool IsReplayed { get; init; }
 
     /// <summary>With a key: when the cluster forgets it. Null without one.</summary>
-    public DateTimeOffset? KeyExpires { get; init; }
+    public DateTimeOffset? KeyExpiresAt { get; init; }
 
     /// <summary>Of a sequence with a format: each number as it is printed, in their order. Empty for ids.</summary>
-    public IReadOnlyList<string> Texts
+    public IReadOnlyList<string> FormattedNumbers
     {
-        get => _texts is null ? [] : _texts.Split(Between);
-        init => _texts = value.Count == 0 ? null : string.Join(Between, value);
+        get => _formattedNumbers is null ? [] : _formattedNumbers.Split(Separator);
+        init => _formattedNumbers = value.Count == 0 ? null : string.Join(Separator, value);
     }
 
     /// <summary>Of a sequence with a format: the date that the documents must bear. Null for ids.</summary>
-    public DateOnly? Date
+    public DateOnly? DocumentDate
     {
         get => _date is null ? null : DateOnly.ParseExact(_date, "O", CultureInfo.InvariantCulture);
         init => _date = value?.ToString("O", CultureInfo.InvariantCulture);
@@ -72,20 +72,20 @@ public readonly record struct IdRange(long First, long Last, long Step = 1) : IR
     public struct Enumerator : IEnumerator<long>
     {
         private readonly IdRange _range;
-        private int _at = -1;
+        private int _index = -1;
 
         internal Enumerator(IdRange range) => _range = range;
 
         /// <inheritdoc/>
-        public readonly long Current => _range.First + (_at * _range.Step);
+        public readonly long Current => _range.First + (_index * _range.Step);
 
         readonly object IEnumerator.Current => Current;
 
         /// <inheritdoc/>
-        public bool MoveNext() => ++_at < _range.Count;
+        public bool MoveNext() => ++_index < _range.Count;
 
         /// <inheritdoc/>
-        public void Reset() => _at = -1;
+        public void Reset() => _index = -1;
 
         /// <inheritdoc/>
         public readonly void Dispose() { }

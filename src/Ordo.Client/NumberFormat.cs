@@ -14,19 +14,19 @@ public sealed record NumberFormat(string Format, NumberPeriod Period = NumberPer
     /// <summary>
     /// Month and day on which a year begins, such as <c>07-01</c>; such a year is named by the one it begins in.
     /// </summary>
-    public string YearBegins { get; init; } = "01-01";
+    public string YearStart { get; init; } = "01-01";
 
     /// <summary>
     /// Whether no number is dated before the one that came before it in its period: the later date counts then.
     /// </summary>
-    public bool Chronological { get; init; }
+    public bool IsChronological { get; init; }
 
     /// <summary>The first number of each period, at least 0.</summary>
     public long Start { get; init; } = 1;
 
     /// <summary>The first numbers of single periods by their names, such as <c>2026</c>: where another counter ended in
     /// the middle of one.</summary>
-    public IReadOnlyDictionary<string, long> Starts { get; init; } = new Dictionary<string, long>();
+    public IReadOnlyDictionary<string, long> PeriodStartIds { get; init; } = new Dictionary<string, long>();
 
     /// <summary>
     /// How long keys are kept: 1 s to 30 days; null is 7 days, or what it is when the sequence is there.

@@ -17,57 +17,60 @@ public sealed class OrdoClient : IOrdoClient, IReplicaOwner, IDisposable
 {
     private readonly ClientSettings _settings;
     private readonly RequestPool _pool = new();
-    private readonly CancellationTokenSource _closing = new();
+    private readonly CancellationTokenSource _closingSource = new();
     private int _disposed;
 
     /// <summary>Makes a client; nothing is sent before its first call.</summary>
     /// <param name="options">
     /// Where the cluster is, and how long to try; null for what <c>ordo up</c> starts on this machine.
     /// </param>
-    /// <param name="loggers">Where it tells of connections made and lost; null for nowhere.</param>
+    /// <param name="loggerFactory">Where it tells of connections made and lost; null for nowhere.</param>
     /// <exception cref="ArgumentException">An option is outside its limits.</exception>
-    public OrdoClient(OrdoClientOptions? options = null, ILoggerFactory? loggers = null)
-        : this(ClientSettings.Of(options ?? new OrdoClientOptions(), TimeProvider.System, Random.Shared), loggers) { }
+    public OrdoClient(OrdoClientOptions? options = null, ILoggerFactory? loggerFactory = null)
+        : this(
+            ClientSettings.FromOptions(options ?? new OrdoClientOptions(), TimeProvider.System, Random.Shared),
+            loggerFactory
+        ) { }
 
-    internal OrdoClient(ClientSettings settings, ILoggerFactory? loggers = null)
+    internal OrdoClient(ClientSettings settings, ILoggerFactory? loggerFactory = null)
     {
         _settings = settings;
-        Links = new MemberLinks(
+        Connections = new MemberConnectionManager(
             settings,
-            (ILogger?)loggers?.CreateLogger<OrdoClient>() ?? NullLogger.Instance,
-            _closing.Token
+            (ILogger?)loggerFactory?.CreateLogger<OrdoClient>() ?? NullLogger.Instance,
+            _closingSource.Token
         );
-        Lanes = new LaneSet(Links, settings, _closing.Token);
-        Calls = new Calls(Links, settings, _closing.Token);
-        Writes = new SessionWrites(Calls);
+        Streams = new SessionStreamPool(Connections, settings, _closingSource.Token);
+        Invoker = new UnaryCallInvoker(Connections, settings, _closingSource.Token);
+        Writer = new SessionWriter(Invoker);
     }
 
-    internal MemberLinks Links { get; }
-    internal LaneSet Lanes { get; }
-    internal Calls Calls { get; }
-    internal SessionWrites Writes { get; }
+    internal MemberConnectionManager Connections { get; }
+    internal SessionStreamPool Streams { get; }
+    internal UnaryCallInvoker Invoker { get; }
+    internal SessionWriter Writer { get; }
     internal ReplicaRegistry Replicas { get; } = new();
 
     ReplicaRegistry IReplicaOwner.Replicas => Replicas;
 
     /// <inheritdoc/>
-    public ISequence Sequence(string name, bool mustExist = false)
+    public ISequence GetSequence(string name, bool mustExist = false)
     {
-        Limits.CheckName(name);
+        ClientLimits.CheckName(name);
         return new RemoteSequence(this, name, mustExist);
     }
 
     /// <inheritdoc/>
     public async IAsyncEnumerable<SequenceInfo> ListSequencesAsync(
-        ReadLevel read = ReadLevel.Linearizable,
+        ReadLevel readLevel = ReadLevel.Linearizable,
         [EnumeratorCancellation] CancellationToken cancellationToken = default
     )
     {
-        var request = new ListRequest { Level = (Protocol.V1.ReadLevel)read };
+        var request = new ListRequest { Level = (Protocol.V1.ReadLevel)readLevel };
         ListReply page;
         do
         {
-            page = await Calls
+            page = await Invoker
                 .ReadAsync(
                     static (member, request, options) => member.Sequences.ListAsync(request, options),
                     request,
@@ -76,31 +79,31 @@ public sealed class OrdoClient : IOrdoClient, IReplicaOwner, IDisposable
                 .ConfigureAwait(false);
             foreach (var sequence in page.Sequences)
             {
-                yield return Answers.InfoOf(sequence);
+                yield return ProtocolMapper.ToSequenceInfo(sequence);
             }
 
             request.After = page.Sequences.LastOrDefault()?.Name ?? "";
-        } while (page.Sequences.Count == Limits.ListPage);
+        } while (page.Sequences.Count == ClientLimits.ListPageSize);
     }
 
     /// <inheritdoc/>
-    public ITopic Topic(string name, bool mustExist = false)
+    public ITopic GetTopic(string name, bool mustExist = false)
     {
-        Limits.CheckName(name, "topic");
+        ClientLimits.CheckName(name, "topic");
         return new RemoteTopic(this, name, mustExist);
     }
 
     /// <inheritdoc/>
     public async IAsyncEnumerable<TopicInfo> ListTopicsAsync(
-        ReadLevel read = ReadLevel.Linearizable,
+        ReadLevel readLevel = ReadLevel.Linearizable,
         [EnumeratorCancellation] CancellationToken cancellationToken = default
     )
     {
-        var request = new ListRequest { Level = (Protocol.V1.ReadLevel)read };
+        var request = new ListRequest { Level = (Protocol.V1.ReadLevel)readLevel };
         ListTopicsReply page;
         do
         {
-            page = await Calls
+            page = await Invoker
                 .ReadAsync(
                     static (member, request, options) => member.Topics.ListAsync(request, options),
                     request,
@@ -109,17 +112,19 @@ public sealed class OrdoClient : IOrdoClient, IReplicaOwner, IDisposable
                 .ConfigureAwait(false);
             foreach (var topic in page.Topics)
             {
-                yield return Answers.InfoOf(topic);
+                yield return ProtocolMapper.ToTopicInfo(topic);
             }
 
             request.After = page.Topics.LastOrDefault()?.Name ?? "";
-        } while (page.Topics.Count == Limits.ListPage);
+        } while (page.Topics.Count == ClientLimits.ListPageSize);
     }
 
     /// <inheritdoc/>
     public async Task<ClusterInfo> DescribeClusterAsync(CancellationToken cancellationToken = default) =>
-        Answers.ClusterOf(
-            await Calls.ReadAsync(Calls.Describe, new DescribeRequest(), cancellationToken).ConfigureAwait(false)
+        ProtocolMapper.ToClusterInfo(
+            await Invoker
+                .ReadAsync(UnaryCallInvoker.DescribeRpc, new DescribeRequest(), cancellationToken)
+                .ConfigureAwait(false)
         );
 
     /// <summary>Closes the connection and ends the client's sessions.</summary>
@@ -133,12 +138,12 @@ public sealed class OrdoClient : IOrdoClient, IReplicaOwner, IDisposable
             return;
         }
 
-        await _closing.CancelAsync().ConfigureAwait(false);
-        var sessions = await Lanes.CloseAsync().ConfigureAwait(false);
-        await Calls.EndSessionsAsync([.. sessions, Writes.Session]).ConfigureAwait(false);
-        await Links.DisposeAsync().ConfigureAwait(false);
+        await _closingSource.CancelAsync().ConfigureAwait(false);
+        var sessions = await Streams.CloseAsync().ConfigureAwait(false);
+        await Invoker.CloseSessionsAsync([.. sessions, Writer.SessionId]).ConfigureAwait(false);
+        await Connections.DisposeAsync().ConfigureAwait(false);
         _settings.Certificate?.Dispose();
-        _closing.Dispose();
+        _closingSource.Dispose();
     }
 
     /// <summary>
@@ -152,56 +157,69 @@ public sealed class OrdoClient : IOrdoClient, IReplicaOwner, IDisposable
             return;
         }
 
-        _closing.Cancel();
-        Lanes.Close();
-        Links.Close();
+        _closingSource.Cancel();
+        Streams.Close();
+        Connections.Close();
         _settings.Certificate?.Dispose();
-        _closing.Dispose();
+        _closingSource.Dispose();
     }
 
     /// <summary>Puts a request on its way. Whatever is wrong is told by the request's task.</summary>
-    internal PendingNext Next(RemoteSequence sequence, int count, string? key, CancellationToken cancellation) =>
-        Ask(sequence.Name, sequence.MustExist, count, messages: null, key, cancellation);
+    internal PendingRequest EnqueueNext(
+        RemoteSequence sequence,
+        int count,
+        string? idempotencyKey,
+        CancellationToken cancellationToken
+    ) => Enqueue(sequence.Name, sequence.MustExist, count, payload: null, idempotencyKey, cancellationToken);
 
     /// <summary>
     /// Puts messages on their way, or documents that want numbers, in the place of a request for ids.
     /// </summary>
-    internal PendingNext Publish(
+    internal PendingRequest EnqueuePayload(
         string topic,
         bool mustExist,
-        IMessage messages,
-        string? key,
-        CancellationToken cancellation
-    ) => Ask(topic, mustExist, count: 1, messages, key, cancellation);
+        IMessage payload,
+        string? idempotencyKey,
+        CancellationToken cancellationToken
+    ) => Enqueue(topic, mustExist, count: 1, payload, idempotencyKey, cancellationToken);
 
-    private PendingNext Ask(
+    private PendingRequest Enqueue(
         string name,
         bool mustExist,
         int count,
-        IMessage? messages,
-        string? key,
-        CancellationToken cancellation
+        IMessage? payload,
+        string? idempotencyKey,
+        CancellationToken cancellationToken
     )
     {
         var request = _pool.Rent();
         var now = _settings.Clock.GetTimestamp();
-        request.Start(name, count, messages, key, mustExist, now, now + _settings.TimeoutTicks, cancellation);
+        request.Initialize(
+            name,
+            count,
+            payload,
+            idempotencyKey,
+            mustExist,
+            now,
+            now + _settings.TimeoutTicks,
+            cancellationToken
+        );
         if (_disposed != 0)
         {
-            request.Fail(new ObjectDisposedException(typeof(OrdoClient).FullName));
+            request.SetException(new ObjectDisposedException(typeof(OrdoClient).FullName));
         }
-        else if (cancellation.IsCancellationRequested)
+        else if (cancellationToken.IsCancellationRequested)
         {
-            request.Fail(
+            request.SetException(
                 new OperationCanceledException(
                     "The token was cancelled before the request had left: nothing was done.",
-                    cancellation
+                    cancellationToken
                 )
             );
         }
         else
         {
-            Lanes.Add(request);
+            Streams.Add(request);
         }
 
         return request;

@@ -23,7 +23,7 @@ public static class OrdoClientTelemetry
         "{call}",
         "Calls that ended otherwise; the tag outcome says how."
     );
-    private static readonly Counter<long> RepeatCount = Meter.CreateCounter<long>(
+    private static readonly Counter<long> RetryCount = Meter.CreateCounter<long>(
         "ordo.client.repeats",
         "{request}",
         "Requests of all kinds that were sent once more."
@@ -33,7 +33,7 @@ public static class OrdoClientTelemetry
         "{connection}",
         "Connections made to a member."
     );
-    private static readonly Counter<long> AbandonedCount = Meter.CreateCounter<long>(
+    private static readonly Counter<long> AbandonedIdCount = Meter.CreateCounter<long>(
         "ordo.client.abandoned_ids",
         "{id}",
         "Ids that were given after their caller had cancelled."
@@ -46,10 +46,14 @@ public static class OrdoClientTelemetry
     );
 
     /// <summary>Whether anybody looks: otherwise calls are not measured at all.</summary>
-    internal static bool IsObserved =>
+    internal static bool IsEnabled =>
         Duration.Enabled || IdCount.Enabled || FailureCount.Enabled || Source.HasListeners();
 
-    internal static async ValueTask<IdRange> ObserveAsync(string sequence, int count, Func<ValueTask<IdRange>> ask)
+    internal static async ValueTask<IdRange> MeasureAsync(
+        string sequence,
+        int count,
+        Func<ValueTask<IdRange>> operation
+    )
     {
         using var activity = Source.StartActivity("ordo.next", ActivityKind.Client);
         activity?.SetTag("ordo.sequence", sequence);
@@ -57,14 +61,14 @@ public static class OrdoClientTelemetry
         var startedAt = Stopwatch.GetTimestamp();
         try
         {
-            var ids = await ask().ConfigureAwait(false);
+            var ids = await operation().ConfigureAwait(false);
             IdCount.Add(ids.Count);
             activity?.SetTag("ordo.first", ids.First);
             return ids;
         }
         catch (Exception failure) when (failure is OrdoException or OperationCanceledException)
         {
-            FailureCount.Add(1, new KeyValuePair<string, object?>("outcome", OutcomeOf(failure)));
+            FailureCount.Add(1, new KeyValuePair<string, object?>("outcome", GetOutcomeTag(failure)));
             activity?.SetStatus(ActivityStatusCode.Error, failure.Message);
             throw;
         }
@@ -74,38 +78,38 @@ public static class OrdoClientTelemetry
         }
     }
 
-    internal static void Repeated(int requests)
+    internal static void RecordRetries(int requests)
     {
         if (requests > 0)
         {
-            Tell(RepeatCount, requests);
+            AddIfEnabled(RetryCount, requests);
         }
     }
 
-    internal static void Connected(string member) =>
-        Tell(ConnectionCount, 1, new KeyValuePair<string, object?>("member", member));
+    internal static void RecordConnection(string member) =>
+        AddIfEnabled(ConnectionCount, 1, new KeyValuePair<string, object?>("member", member));
 
-    internal static void Abandoned(int ids) => Tell(AbandonedCount, ids);
+    internal static void RecordAbandonedIds(int ids) => AddIfEnabled(AbandonedIdCount, ids);
 
-    private static void Tell(Counter<long> counter, long count, params KeyValuePair<string, object?>[] tags)
+    private static void AddIfEnabled(Counter<long> counter, long count, params KeyValuePair<string, object?>[] tags)
     {
         if (counter.Enabled)
         {
-            TellApart(counter, count, tags);
+            AddIsolated(counter, count, tags);
         }
     }
 
     // Listeners are the program's, and may throw. The loops that count here serve all callers and must not end by that:
     // as a task that nobody waits for, a listener's exception goes to TaskScheduler.UnobservedTaskException.
-    private static void TellApart(Counter<long> counter, long count, KeyValuePair<string, object?>[] tags) =>
+    private static void AddIsolated(Counter<long> counter, long count, KeyValuePair<string, object?>[] tags) =>
         new Task(() => counter.Add(count, tags)).RunSynchronously(TaskScheduler.Default);
 
-    private static string OutcomeOf(Exception failure) =>
+    private static string GetOutcomeTag(Exception failure) =>
         failure switch
         {
-            OrdoRefusedException => "refused",
-            OrdoNotDoneException => "not-done",
-            OrdoUnknownException => "unknown",
+            OrdoRejectedException => "refused",
+            OrdoUnavailableException => "not-done",
+            OrdoOutcomeUnknownException => "unknown",
             OperationCanceledException => "cancelled",
             _ => "failed",
         };

@@ -7,31 +7,35 @@ namespace Ordo.Client;
 /// <summary>One sequence of a cluster over gRPC.</summary>
 internal sealed class RemoteSequence(OrdoClient client, string name, bool mustExist) : ISequence
 {
-    private volatile Issued? _issue;
+    private volatile CachedIssueRequest? _cachedIssueRequest;
 
     public string Name { get; } = name;
 
     public bool MustExist { get; } = mustExist;
 
-    public ValueTask<long> NextAsync(string? key = null, CancellationToken cancellationToken = default)
+    public ValueTask<long> NextAsync(string? idempotencyKey = null, CancellationToken cancellationToken = default)
     {
-        Limits.CheckKey(key);
-        if (OrdoClientTelemetry.IsObserved)
+        ClientLimits.CheckIdempotencyKey(idempotencyKey);
+        if (OrdoClientTelemetry.IsEnabled)
         {
-            return FirstAsync(ObservedAsync(1, key, cancellationToken));
+            return GetFirstIdAsync(RequestIdsWithTelemetryAsync(1, idempotencyKey, cancellationToken));
         }
 
-        var request = client.Next(this, 1, key, cancellationToken);
+        var request = client.EnqueueNext(this, 1, idempotencyKey, cancellationToken);
         return new ValueTask<long>(request, request.Version);
     }
 
-    public ValueTask<IdRange> NextAsync(int count, string? key = null, CancellationToken cancellationToken = default)
+    public ValueTask<IdRange> NextAsync(
+        int count,
+        string? idempotencyKey = null,
+        CancellationToken cancellationToken = default
+    )
     {
-        Limits.CheckCount(count);
-        Limits.CheckKey(key);
-        return OrdoClientTelemetry.IsObserved
-            ? ObservedAsync(count, key, cancellationToken)
-            : AskAsync(count, key, cancellationToken);
+        ClientLimits.CheckCount(count);
+        ClientLimits.CheckIdempotencyKey(idempotencyKey);
+        return OrdoClientTelemetry.IsEnabled
+            ? RequestIdsWithTelemetryAsync(count, idempotencyKey, cancellationToken)
+            : RequestIdsAsync(count, idempotencyKey, cancellationToken);
     }
 
     public async Task<SequenceInfo> CreateAsync(
@@ -41,7 +45,7 @@ internal sealed class RemoteSequence(OrdoClient client, string name, bool mustEx
         CancellationToken cancellationToken = default
     )
     {
-        Limits.CheckCreate(start, step, keyRetention);
+        ClientLimits.CheckSequenceSettings(start, step, keyRetention);
         var request = new CreateRequest
         {
             Name = Name,
@@ -50,45 +54,50 @@ internal sealed class RemoteSequence(OrdoClient client, string name, bool mustEx
             KeyRetentionMs = (long)(keyRetention?.TotalMilliseconds ?? 0),
         };
         var reply = await client
-            .Writes.DoAsync(
+            .Writer.WriteAsync(
                 static (member, request, options) => member.Sequences.CreateAsync(request, options),
                 request,
                 static (request, session) => request.Session = session,
                 cancellationToken
             )
             .ConfigureAwait(false);
-        return Answers.InfoOf(reply);
+        return ProtocolMapper.ToSequenceInfo(reply);
     }
 
     public ValueTask<IdRange> NextAsync(
         DateOnly date,
-        string? key = null,
+        string? idempotencyKey = null,
         int count = 1,
         CancellationToken cancellationToken = default
     )
     {
-        Limits.CheckIssue(date, count);
-        Limits.CheckKey(key);
-        var issue = _issue is { } last && last.Date == date && last.Count == count ? last.Request : Issue(date, count);
-        return OrdoClientTelemetry.IsObserved
-            ? OrdoClientTelemetry.ObserveAsync(Name, count, () => AskAsync(issue, key, cancellationToken))
-            : AskAsync(issue, key, cancellationToken);
+        ClientLimits.CheckDateAndCount(date, count);
+        ClientLimits.CheckIdempotencyKey(idempotencyKey);
+        var issue =
+            _cachedIssueRequest is { } cached && cached.Date == date && cached.Count == count
+                ? cached.Request
+                : CreateIssueRequest(date, count);
+        return OrdoClientTelemetry.IsEnabled
+            ? OrdoClientTelemetry.MeasureAsync(Name, count, () =>
+                RequestIdsAsync(issue, idempotencyKey, cancellationToken)
+            )
+            : RequestIdsAsync(issue, idempotencyKey, cancellationToken);
     }
 
     /// <summary>Most documents of a day are dated alike: what says so is made once.</summary>
-    private Issue Issue(DateOnly date, int count)
+    private Issue CreateIssueRequest(DateOnly date, int count)
     {
         var issue = new Issue { Date = date.ToString("O", CultureInfo.InvariantCulture), Count = (uint)count };
-        _issue = new Issued(date, count, issue);
+        _cachedIssueRequest = new CachedIssueRequest(date, count, issue);
         return issue;
     }
 
-    public async Task VoidAsync(string number, string reason, CancellationToken cancellationToken = default)
+    public async Task VoidNumberAsync(string number, string reason, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(number);
         ArgumentNullException.ThrowIfNull(reason);
         await client
-            .Writes.DoAsync(
+            .Writer.WriteAsync(
                 static (member, request, options) => member.Registers.VoidAsync(request, options),
                 new VoidRequest
                 {
@@ -105,27 +114,27 @@ internal sealed class RemoteSequence(OrdoClient client, string name, bool mustEx
     public async Task<SequenceInfo> CreateAsync(NumberFormat format, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(format);
-        Limits.CheckCreate(format.Start, step: 1, format.KeyRetention);
+        ClientLimits.CheckSequenceSettings(format.Start, step: 1, format.KeyRetention);
         var request = new CreateRegisterRequest
         {
             Name = Name,
             Format = format.Format,
             Period = format.Period == NumberPeriod.Never ? "" : format.Period.ToString().ToLowerInvariant(),
-            YearBegins = format.YearBegins,
-            Chronological = format.Chronological,
+            YearBegins = format.YearStart,
+            Chronological = format.IsChronological,
             Start = format.Start,
             KeyRetentionMs = (long)(format.KeyRetention?.TotalMilliseconds ?? 0),
-            Starts = { format.Starts.ToDictionary() },
+            Starts = { format.PeriodStartIds.ToDictionary() },
         };
         var reply = await client
-            .Writes.DoAsync(
+            .Writer.WriteAsync(
                 static (member, request, options) => member.Registers.CreateAsync(request, options),
                 request,
                 static (request, session) => request.Session = session,
                 cancellationToken
             )
             .ConfigureAwait(false);
-        return Answers.InfoOf(reply);
+        return ProtocolMapper.ToSequenceInfo(reply);
     }
 
     public async Task<SequenceInfo> SetKeyRetentionAsync(
@@ -133,55 +142,55 @@ internal sealed class RemoteSequence(OrdoClient client, string name, bool mustEx
         CancellationToken cancellationToken = default
     )
     {
-        Limits.CheckRetention(keyRetention);
+        ClientLimits.CheckKeyRetention(keyRetention);
         var request = new SetKeyRetentionRequest { Name = Name, KeyRetentionMs = (long)keyRetention.TotalMilliseconds };
         var reply = await client
-            .Writes.DoAsync(
+            .Writer.WriteAsync(
                 static (member, request, options) => member.Sequences.SetKeyRetentionAsync(request, options),
                 request,
                 static (request, session) => request.Session = session,
                 cancellationToken
             )
             .ConfigureAwait(false);
-        return Answers.InfoOf(reply);
+        return ProtocolMapper.ToSequenceInfo(reply);
     }
 
     public async Task<SequenceInfo?> GetAsync(
-        ReadLevel read = ReadLevel.Linearizable,
+        ReadLevel readLevel = ReadLevel.Linearizable,
         CancellationToken cancellationToken = default
     )
     {
         var reply = await client
-            .Calls.FindAsync(
+            .Invoker.ReadOrDefaultAsync(
                 static (member, request, options) => member.Sequences.GetAsync(request, options),
-                new GetRequest { Name = Name, Level = (Protocol.V1.ReadLevel)read },
+                new GetRequest { Name = Name, Level = (Protocol.V1.ReadLevel)readLevel },
                 cancellationToken
             )
             .ConfigureAwait(false);
-        return reply is null ? null : Answers.InfoOf(reply);
+        return reply is null ? null : ProtocolMapper.ToSequenceInfo(reply);
     }
 
-    public async Task<IdRange?> GetKeyAsync(
-        string key,
-        ReadLevel read = ReadLevel.Linearizable,
+    public async Task<IdRange?> GetByIdempotencyKeyAsync(
+        string idempotencyKey,
+        ReadLevel readLevel = ReadLevel.Linearizable,
         CancellationToken cancellationToken = default
     )
     {
-        ArgumentNullException.ThrowIfNull(key);
-        Limits.CheckKey(key);
+        ArgumentNullException.ThrowIfNull(idempotencyKey);
+        ClientLimits.CheckIdempotencyKey(idempotencyKey);
         var reply = await client
-            .Calls.FindAsync(
+            .Invoker.ReadOrDefaultAsync(
                 static (member, request, options) => member.Sequences.GetKeyAsync(request, options),
                 new GetKeyRequest
                 {
                     Name = Name,
-                    Key = key,
-                    Level = (Protocol.V1.ReadLevel)read,
+                    Key = idempotencyKey,
+                    Level = (Protocol.V1.ReadLevel)readLevel,
                 },
                 cancellationToken
             )
             .ConfigureAwait(false);
-        return reply is null ? null : Answers.IdsOf(reply);
+        return reply is null ? null : ProtocolMapper.ToIdRange(reply);
     }
 
     public async Task<bool> RemoveAsync(CancellationToken cancellationToken = default)
@@ -189,7 +198,7 @@ internal sealed class RemoteSequence(OrdoClient client, string name, bool mustEx
         try
         {
             await client
-                .Writes.DoAsync(
+                .Writer.WriteAsync(
                     static (member, request, options) => member.Sequences.RemoveAsync(request, options),
                     new RemoveRequest { Name = Name },
                     static (request, session) => request.Session = session,
@@ -198,29 +207,33 @@ internal sealed class RemoteSequence(OrdoClient client, string name, bool mustEx
                 .ConfigureAwait(false);
             return true;
         }
-        catch (OrdoRefusedException refused) when (refused.Refusal == OrdoRefusal.UnknownSequence)
+        catch (OrdoRejectedException rejection) when (rejection.ErrorCode == OrdoErrorCode.SequenceNotFound)
         {
             return false;
         }
     }
 
-    private static async ValueTask<long> FirstAsync(ValueTask<IdRange> ids) => (await ids.ConfigureAwait(false)).First;
+    private static async ValueTask<long> GetFirstIdAsync(ValueTask<IdRange> ids) =>
+        (await ids.ConfigureAwait(false)).First;
 
-    private ValueTask<IdRange> AskAsync(int count, string? key, CancellationToken cancellation)
+    private ValueTask<IdRange> RequestIdsAsync(int count, string? idempotencyKey, CancellationToken cancellationToken)
     {
-        var request = client.Next(this, count, key, cancellation);
+        var request = client.EnqueueNext(this, count, idempotencyKey, cancellationToken);
         return new ValueTask<IdRange>(request, request.Version);
     }
 
-    private ValueTask<IdRange> AskAsync(Issue issue, string? key, CancellationToken cancellation)
+    private ValueTask<IdRange> RequestIdsAsync(Issue issue, string? idempotencyKey, CancellationToken cancellationToken)
     {
-        var request = client.Publish(Name, mustExist: true, issue, key, cancellation);
+        var request = client.EnqueuePayload(Name, mustExist: true, issue, idempotencyKey, cancellationToken);
         return new ValueTask<IdRange>(request, request.Version);
     }
 
     // Apart from its callers, so that those whom nobody observes allocate no closure.
-    private ValueTask<IdRange> ObservedAsync(int count, string? key, CancellationToken cancellation) =>
-        OrdoClientTelemetry.ObserveAsync(Name, count, () => AskAsync(count, key, cancellation));
+    private ValueTask<IdRange> RequestIdsWithTelemetryAsync(
+        int count,
+        string? idempotencyKey,
+        CancellationToken cancellationToken
+    ) => OrdoClientTelemetry.MeasureAsync(Name, count, () => RequestIdsAsync(count, idempotencyKey, cancellationToken));
 
-    private sealed record Issued(DateOnly Date, int Count, Issue Request);
+    private sealed record CachedIssueRequest(DateOnly Date, int Count, Issue Request);
 }

@@ -9,7 +9,7 @@ public static class SequenceExtensions
     public static ValueTask<long> NextAsync(this ISequence sequence, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(sequence);
-        return sequence.NextAsync(key: null, cancellationToken);
+        return sequence.NextAsync(idempotencyKey: null, cancellationToken);
     }
 
     /// <summary>
@@ -18,6 +18,6 @@ public static class SequenceExtensions
     public static ValueTask<IdRange> NextAsync(this ISequence sequence, int count, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(sequence);
-        return sequence.NextAsync(count, key: null, cancellationToken);
+        return sequence.NextAsync(count, idempotencyKey: null, cancellationToken);
     }
 }

@@ -6,28 +6,28 @@ namespace Ordo.Primitives;
 
 /// <summary>Reads what <see cref="ByteWriter"/> wrote, and never throws.</summary>
 /// <remarks>
-/// After a read that goes wrong <see cref="Failed"/> is set, and all later ones give zero: a codec checks once.
+/// After a read that goes wrong <see cref="HasFailed"/> is set, and all later ones give zero: a codec checks once.
 /// </remarks>
 public ref struct ByteReader(ReadOnlySpan<byte> bytes)
 {
     private readonly ReadOnlySpan<byte> _bytes = bytes;
 
     public int Position { get; private set; }
-    public bool Failed { get; private set; }
+    public bool HasFailed { get; private set; }
     public readonly int Remaining => _bytes.Length - Position;
 
     /// <summary>Whether all reads went well and nothing is left over.</summary>
-    public readonly bool IsComplete => !Failed && Remaining == 0;
+    public readonly bool IsFullyConsumed => !HasFailed && Remaining == 0;
 
     /// <summary>Marks the input as malformed, for a codec that finds a value out of its range.</summary>
-    public void Fail() => Failed = true;
+    public void MarkFailed() => HasFailed = true;
 
     /// <summary>Reads <paramref name="count"/> raw bytes; an empty span when they are not there.</summary>
-    public ReadOnlySpan<byte> Raw(int count)
+    public ReadOnlySpan<byte> ReadBytes(int count)
     {
-        if (Failed || count < 0 || Remaining < count)
+        if (HasFailed || count < 0 || Remaining < count)
         {
-            Failed = true;
+            HasFailed = true;
             return default;
         }
 
@@ -36,33 +36,33 @@ public ref struct ByteReader(ReadOnlySpan<byte> bytes)
         return span;
     }
 
-    public byte Byte() => Raw(1) is [var value] ? value : (byte)0;
+    public byte ReadByte() => ReadBytes(1) is [var value] ? value : (byte)0;
 
     /// <summary>Reads a byte that must be 0 or 1.</summary>
-    public bool Bool()
+    public bool ReadBool()
     {
-        var value = Byte();
-        Failed |= value > 1;
+        var value = ReadByte();
+        HasFailed |= value > 1;
         return value == 1;
     }
 
-    public uint UInt32() => Raw(4) is { Length: 4 } span ? BinaryPrimitives.ReadUInt32LittleEndian(span) : 0;
+    public uint ReadUInt32() => ReadBytes(4) is { Length: 4 } span ? BinaryPrimitives.ReadUInt32LittleEndian(span) : 0;
 
-    public ulong UInt64() => Raw(8) is { Length: 8 } span ? BinaryPrimitives.ReadUInt64LittleEndian(span) : 0;
+    public ulong ReadUInt64() => ReadBytes(8) is { Length: 8 } span ? BinaryPrimitives.ReadUInt64LittleEndian(span) : 0;
 
-    /// <summary>Reads what <see cref="ByteWriter.Var"/> wrote: at most 10 bytes, and no bit above the 64th.</summary>
-    public ulong Var()
+    /// <summary>Reads what <see cref="ByteWriter.WriteVarUInt64"/> wrote: at most 10 bytes, and no bit above the 64th.</summary>
+    public ulong ReadVarUInt64()
     {
-        if (!Failed && Position < _bytes.Length && _bytes[Position] < 0x80)
+        if (!HasFailed && Position < _bytes.Length && _bytes[Position] < 0x80)
         {
             return _bytes[Position++]; // Most numbers are as short as that.
         }
 
         ulong value = 0;
-        var at = Position;
-        for (var shift = 0; shift < 64 && at < _bytes.Length && !Failed; shift += 7)
+        var position = Position;
+        for (var shift = 0; shift < 64 && position < _bytes.Length && !HasFailed; shift += 7)
         {
-            var next = _bytes[at++];
+            var next = _bytes[position++];
             if (shift == 63 && next > 1)
             {
                 break;
@@ -71,35 +71,35 @@ public ref struct ByteReader(ReadOnlySpan<byte> bytes)
             value |= (ulong)(next & 0x7F) << shift;
             if (next < 0x80)
             {
-                Position = at;
+                Position = position;
                 return value;
             }
         }
 
-        Failed = true;
+        HasFailed = true;
         return 0;
     }
 
-    public long Signed()
+    public long ReadVarInt64()
     {
-        var raw = Var();
+        var raw = ReadVarUInt64();
         return (long)(raw >> 1) ^ -(long)(raw & 1);
     }
 
     /// <summary>Reads a variable-length number that must be at most <paramref name="max"/>.</summary>
-    public int Count(int max)
+    public int ReadBoundedInt32(int max)
     {
-        var value = Var();
+        var value = ReadVarUInt64();
         if (value > (ulong)max)
         {
-            Failed = true;
+            HasFailed = true;
             return 0;
         }
 
         return (int)value;
     }
 
-    public ReadOnlySpan<byte> Blob() => Raw(Count(Remaining));
+    public ReadOnlySpan<byte> ReadLengthPrefixedBytes() => ReadBytes(ReadBoundedInt32(Remaining));
 
-    public string Text() => Encoding.UTF8.GetString(Blob());
+    public string ReadString() => Encoding.UTF8.GetString(ReadLengthPrefixedBytes());
 }

@@ -14,11 +14,11 @@ public sealed class ByteWriter(int capacity = 256)
     public int Length { get; private set; }
 
     // What is written, valid until the next write.
-    public ReadOnlySpan<byte> Written => _bytes.AsSpan(0, Length);
+    public ReadOnlySpan<byte> WrittenSpan => _bytes.AsSpan(0, Length);
     public ReadOnlyMemory<byte> WrittenMemory => _bytes.AsMemory(0, Length);
 
     /// <summary>What is written, open to corrections: a length or checksum that is known only at the end.</summary>
-    public Span<byte> Patch(int at, int count) => _bytes.AsSpan(0, Length).Slice(at, count);
+    public Span<byte> GetWrittenSlice(int offset, int count) => _bytes.AsSpan(0, Length).Slice(offset, count);
 
     /// <summary>Forgets what is written and keeps the buffer.</summary>
     public void Clear() => Length = 0;
@@ -27,7 +27,7 @@ public sealed class ByteWriter(int capacity = 256)
     /// Makes room for <paramref name="count"/> bytes and hands them out to be filled; they count as written.
     /// </summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    public Span<byte> Take(int count)
+    public Span<byte> Reserve(int count)
     {
         if (_bytes.Length - Length < count)
         {
@@ -39,25 +39,25 @@ public sealed class ByteWriter(int capacity = 256)
         return span;
     }
 
-    public void Byte(byte value) => Take(1)[0] = value;
+    public void WriteByte(byte value) => Reserve(1)[0] = value;
 
-    public void Bool(bool value) => Byte(value ? (byte)1 : (byte)0);
+    public void WriteBool(bool value) => WriteByte(value ? (byte)1 : (byte)0);
 
-    public void UInt32(uint value) => BinaryPrimitives.WriteUInt32LittleEndian(Take(4), value);
+    public void WriteUInt32(uint value) => BinaryPrimitives.WriteUInt32LittleEndian(Reserve(4), value);
 
-    public void UInt64(ulong value) => BinaryPrimitives.WriteUInt64LittleEndian(Take(8), value);
+    public void WriteUInt64(ulong value) => BinaryPrimitives.WriteUInt64LittleEndian(Reserve(8), value);
 
     /// <summary>Writes an unsigned number in 1 to 10 bytes (LEB128): small numbers are short.</summary>
-    public void Var(ulong value)
+    public void WriteVarUInt64(ulong value)
     {
         if (value < 0x80)
         {
-            Byte((byte)value);
+            WriteByte((byte)value);
             return;
         }
 
-        const int longest = 10;
-        var bytes = Take(longest);
+        const int maxLength = 10;
+        var bytes = Reserve(maxLength);
         var count = 0;
         for (; value >= 0x80; value >>= 7)
         {
@@ -65,31 +65,31 @@ public sealed class ByteWriter(int capacity = 256)
         }
 
         bytes[count++] = (byte)value;
-        Length -= longest - count;
+        Length -= maxLength - count;
     }
 
     /// <summary>Writes a signed number in 1 to 10 bytes (zigzag, then LEB128).</summary>
-    public void Signed(long value) => Var((ulong)((value << 1) ^ (value >> 63)));
+    public void WriteVarInt64(long value) => WriteVarUInt64((ulong)((value << 1) ^ (value >> 63)));
 
     /// <summary>Writes bytes without their length.</summary>
-    public void Raw(ReadOnlySpan<byte> bytes) => bytes.CopyTo(Take(bytes.Length));
+    public void WriteBytes(ReadOnlySpan<byte> bytes) => bytes.CopyTo(Reserve(bytes.Length));
 
     /// <summary>Writes a length and then the bytes.</summary>
-    public void Blob(ReadOnlySpan<byte> bytes)
+    public void WriteLengthPrefixedBytes(ReadOnlySpan<byte> bytes)
     {
-        Var((ulong)bytes.Length);
-        Raw(bytes);
+        WriteVarUInt64((ulong)bytes.Length);
+        WriteBytes(bytes);
     }
 
     /// <summary>Writes a length and then the text in UTF-8.</summary>
-    public void Text(string text)
+    public void WriteString(string text)
     {
         var count = Encoding.UTF8.GetByteCount(text);
-        Var((ulong)count);
-        Encoding.UTF8.GetBytes(text, Take(count));
+        WriteVarUInt64((ulong)count);
+        Encoding.UTF8.GetBytes(text, Reserve(count));
     }
 
-    public byte[] ToArray() => Written.ToArray();
+    public byte[] ToArray() => WrittenSpan.ToArray();
 
     [MethodImpl(MethodImplOptions.NoInlining)]
     private void Grow(int count) => Array.Resize(ref _bytes, Math.Max(_bytes.Length * 2, Length + count));

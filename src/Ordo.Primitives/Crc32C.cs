@@ -9,9 +9,9 @@ namespace Ordo.Primitives;
 /// </summary>
 public static class Crc32C
 {
-    public static uint Of(ReadOnlySpan<byte> bytes, uint before = 0)
+    public static uint Compute(ReadOnlySpan<byte> bytes, uint seed = 0)
     {
-        var crc = ~before;
+        var crc = ~seed;
         while (bytes.Length >= 8)
         {
             crc = BitOperations.Crc32C(crc, BinaryPrimitives.ReadUInt64LittleEndian(bytes));
@@ -27,5 +27,5 @@ public static class Crc32C
     }
 
     /// <summary>The checksum of a number as 8 bytes, little-endian.</summary>
-    public static uint Of(ulong value, uint before = 0) => ~BitOperations.Crc32C(~before, value);
+    public static uint Compute(ulong value, uint seed = 0) => ~BitOperations.Crc32C(~seed, value);
 }

@@ -11,22 +11,22 @@ namespace Ordo.Primitives;
 /// <remarks>It is no protection against somebody who forges them.</remarks>
 public static class Hash64
 {
-    private const ulong First = 0xA0761D6478BD642F;
-    private const ulong Second = 0xE7037ED1A0B428DB;
+    private const ulong MixConstant1 = 0xA0761D6478BD642F;
+    private const ulong MixConstant2 = 0xE7037ED1A0B428DB;
 
     /// <summary>The hash of <paramref name="bytes"/>, continued from <paramref name="seed"/>.</summary>
-    public static ulong Of(ReadOnlySpan<byte> bytes, ulong seed = 0)
+    public static ulong Compute(ReadOnlySpan<byte> bytes, ulong seed = 0)
     {
-        var hash = seed ^ First;
-        var rest = bytes;
-        while (rest.Length >= 8)
+        var hash = seed ^ MixConstant1;
+        var remaining = bytes;
+        while (remaining.Length >= 8)
         {
-            hash = Fold(hash ^ BinaryPrimitives.ReadUInt64LittleEndian(rest), Second);
-            rest = rest[8..];
+            hash = MultiplyAndFold(hash ^ BinaryPrimitives.ReadUInt64LittleEndian(remaining), MixConstant2);
+            remaining = remaining[8..];
         }
 
-        hash = Fold(hash ^ ReadTail(bytes, rest.Length), First);
-        return Fold(hash ^ (ulong)bytes.Length, Second);
+        hash = MultiplyAndFold(hash ^ ReadTail(bytes, remaining.Length), MixConstant1);
+        return MultiplyAndFold(hash ^ (ulong)bytes.Length, MixConstant2);
     }
 
     /// <summary>Reads the last 0 to 7 bytes as a little-endian number.</summary>
@@ -49,7 +49,7 @@ public static class Hash64
 
     /// <summary>Combines the two halves of the 128-bit product.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private static ulong Fold(ulong a, ulong b)
+    private static ulong MultiplyAndFold(ulong a, ulong b)
     {
         if (Bmi2.X64.IsSupported)
         {

@@ -9,13 +9,13 @@ namespace Ordo.Primitives;
 public readonly record struct Instant(long Microseconds)
 {
     /// <summary>Before every other instant: "never happened".</summary>
-    public static Instant Never => new(long.MinValue / 4);
+    public static Instant DistantPast => new(long.MinValue / 4);
 
     /// <summary>After every other instant: "no timer set".</summary>
-    public static Instant Forever => new(long.MaxValue / 4);
+    public static Instant DistantFuture => new(long.MaxValue / 4);
 
-    public static Instant operator +(Instant at, TimeSpan span) =>
-        new(at.Microseconds + (span.Ticks / TimeSpan.TicksPerMicrosecond));
+    public static Instant operator +(Instant instant, TimeSpan span) =>
+        new(instant.Microseconds + (span.Ticks / TimeSpan.TicksPerMicrosecond));
 
     public static TimeSpan operator -(Instant later, Instant earlier) =>
         new((later.Microseconds - earlier.Microseconds) * TimeSpan.TicksPerMicrosecond);

@@ -8,7 +8,7 @@ public static class ProductVersion
     /// <summary>
     /// What <c>ordo --version</c> prints: the version of <c>Directory.Build.props</c>, a plus sign, and the commit.
     /// </summary>
-    public static string Text { get; } =
+    public static string InformationalVersion { get; } =
         typeof(ProductVersion)
             .Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()!
             .InformationalVersion;

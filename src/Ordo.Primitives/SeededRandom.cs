@@ -9,54 +9,54 @@ namespace Ordo.Primitives;
 /// <remarks>It is xoshiro256** (Blackman and Vigna, 2018), its state filled from the seed by SplitMix64.</remarks>
 public sealed class SeededRandom
 {
-    private ulong _a;
-    private ulong _b;
-    private ulong _c;
-    private ulong _d;
+    private ulong _state0;
+    private ulong _state1;
+    private ulong _state2;
+    private ulong _state3;
 
     public SeededRandom(ulong seed)
     {
-        _a = SplitMix(ref seed);
-        _b = SplitMix(ref seed);
-        _c = SplitMix(ref seed);
-        _d = SplitMix(ref seed);
+        _state0 = SplitMix64(ref seed);
+        _state1 = SplitMix64(ref seed);
+        _state2 = SplitMix64(ref seed);
+        _state3 = SplitMix64(ref seed);
     }
 
-    public ulong NextBits()
+    public ulong NextUInt64()
     {
-        var result = BitOperations.RotateLeft(_b * 5, 7) * 9;
-        var shifted = _b << 17;
-        _c ^= _a;
-        _d ^= _b;
-        _b ^= _c;
-        _a ^= _d;
-        _c ^= shifted;
-        _d = BitOperations.RotateLeft(_d, 45);
+        var result = BitOperations.RotateLeft(_state1 * 5, 7) * 9;
+        var shifted = _state1 << 17;
+        _state2 ^= _state0;
+        _state3 ^= _state1;
+        _state1 ^= _state2;
+        _state0 ^= _state3;
+        _state2 ^= shifted;
+        _state3 = BitOperations.RotateLeft(_state3, 45);
         return result;
     }
 
     /// <summary>A number from 0 to <paramref name="bound"/> − 1. The bias below 2⁻³² does not matter here.</summary>
-    public int Below(int bound)
+    public int Next(int bound)
     {
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(bound);
-        return (int)Math.BigMul(NextBits(), (ulong)bound, out _);
+        return (int)Math.BigMul(NextUInt64(), (ulong)bound, out _);
     }
 
     /// <summary>A number from <paramref name="min"/> to <paramref name="max"/>, both included.</summary>
-    public long Between(long min, long max)
+    public long NextInRange(long min, long max)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(max, min);
-        return min + (long)Math.BigMul(NextBits(), (ulong)(max - min) + 1, out _);
+        return min + (long)Math.BigMul(NextUInt64(), (ulong)(max - min) + 1, out _);
     }
 
     /// <summary>A span from <paramref name="min"/> to <paramref name="max"/>, in whole microseconds.</summary>
-    public TimeSpan Between(TimeSpan min, TimeSpan max) =>
-        TimeSpan.FromMicroseconds(Between((long)min.TotalMicroseconds, (long)max.TotalMicroseconds));
+    public TimeSpan NextInRange(TimeSpan min, TimeSpan max) =>
+        TimeSpan.FromMicroseconds(NextInRange((long)min.TotalMicroseconds, (long)max.TotalMicroseconds));
 
     /// <summary>True with the given probability (0 to 1).</summary>
-    public bool Chance(double probability) => (NextBits() >> 11) * (1.0 / (1UL << 53)) < probability;
+    public bool NextBool(double probability) => (NextUInt64() >> 11) * (1.0 / (1UL << 53)) < probability;
 
-    private static ulong SplitMix(ref ulong state)
+    private static ulong SplitMix64(ref ulong state)
     {
         state += 0x9E3779B97F4A7C15;
         var z = state;

@@ -61,14 +61,14 @@ public enum EntryKind : byte
     /// <summary>
     /// Says who takes part from here on: a <see cref="Membership"/>, and behind it what the driver wrote.
     /// </summary>
-    Members = 2,
+    ConfigurationChange = 2,
 }
 
 /// <summary>One entry of the log.</summary>
-public readonly record struct Entry(LogIndex Index, Term Term, EntryKind Kind, ReadOnlyMemory<byte> Command)
+public readonly record struct RaftEntry(LogIndex Index, Term Term, EntryKind Kind, ReadOnlyMemory<byte> Command)
 {
     /// <summary>
     /// What an entry counts for in limits of batches and memory: its command and a fixed part for the rest.
     /// </summary>
-    public int Weight => Command.Length + 32;
+    public int EstimatedBytes => Command.Length + 32;
 }

@@ -17,8 +17,8 @@ public sealed class Membership
     {
         Voters = [.. voters.OrderBy(member => member.Value)];
         Learners = [.. (learners ?? []).OrderBy(member => member.Value)];
-        All = [.. Voters.Concat(Learners).OrderBy(member => member.Value)];
-        if (Voters.Count == 0 || All.DistinctBy(member => member.Value).Count() != All.Count)
+        AllMembers = [.. Voters.Concat(Learners).OrderBy(member => member.Value)];
+        if (Voters.Count == 0 || AllMembers.DistinctBy(member => member.Value).Count() != AllMembers.Count)
         {
             throw new ArgumentException("There must be a voter, and nobody twice.", nameof(voters));
         }
@@ -28,7 +28,7 @@ public sealed class Membership
 
     public IReadOnlyList<MemberId> Learners { get; }
 
-    public IReadOnlyList<MemberId> All { get; }
+    public IReadOnlyList<MemberId> AllMembers { get; }
 
     /// <summary>
     /// Reads what stands at the beginning of an entry's command; what follows it there is the driver's.
@@ -44,8 +44,8 @@ public sealed class Membership
     {
         var voters = ReadMembers(ref reader);
         var learners = ReadMembers(ref reader);
-        return reader.Failed
-            ? throw new OrderInvariantException("An entry that changes the members cannot be read.")
+        return reader.HasFailed
+            ? throw new RaftInvariantException("An entry that changes the members cannot be read.")
             : new Membership(voters, learners);
     }
 
@@ -53,11 +53,11 @@ public sealed class Membership
     {
         foreach (var members in new[] { Voters, Learners })
         {
-            writer.Byte((byte)members.Count);
+            writer.WriteByte((byte)members.Count);
             foreach (var member in members)
             {
-                writer.Byte((byte)member.Value);
-                writer.Var((ulong)member.Life);
+                writer.WriteByte((byte)member.Value);
+                writer.WriteVarUInt64((ulong)member.Generation);
             }
         }
     }
@@ -65,15 +65,15 @@ public sealed class Membership
     /// <summary>
     /// Whether any majority of the one has a member in common with any majority of the other: one vote differs at most.
     /// </summary>
-    public bool IsStepFrom(Membership before) =>
-        Voters.Except(before.Voters).Count() + before.Voters.Except(Voters).Count() <= 1;
+    public bool DiffersByAtMostOneVoter(Membership previous) =>
+        Voters.Except(previous.Voters).Count() + previous.Voters.Except(Voters).Count() <= 1;
 
     private static List<MemberId> ReadMembers(ref ByteReader reader)
     {
         var members = new List<MemberId>();
-        for (var left = reader.Byte(); left > 0 && !reader.Failed; left--)
+        for (var remaining = reader.ReadByte(); remaining > 0 && !reader.HasFailed; remaining--)
         {
-            members.Add(new MemberId(reader.Byte(), reader.Count(int.MaxValue)));
+            members.Add(new MemberId(reader.ReadByte(), reader.ReadBoundedInt32(int.MaxValue)));
         }
 
         return members;

@@ -8,126 +8,126 @@ namespace Ordo.Raft;
 // hears a leader does not vote: thesis §4.2.3.
 public sealed partial class RaftMachine
 {
-    private readonly HashSet<MemberId> _supporters = [];
+    private readonly HashSet<MemberId> _votesGranted = [];
     private Instant _electionDeadline;
-    private Instant _leaderHeard = Instant.Never;
-    private bool _transferCampaign;
+    private Instant _lastLeaderContact = Instant.DistantPast;
+    private bool _isTransferCampaign;
 
     // The connection of the leader _lost closed: until then the others campaign in turn.
-    private MemberId _lost;
-    private Instant _turnsUntil = Instant.Never;
+    private MemberId _disconnectedLeader;
+    private Instant _staggeredElectionDeadline = Instant.DistantPast;
 
     /// <summary>
     /// A leader was heard within the shortest election time-out, so that nobody else may be elected meanwhile.
     /// </summary>
-    private bool HearsLeader =>
+    private bool HasRecentLeaderContact =>
         (_options.PreVote || _options.CheckQuorum)
-        && (Role == RaftRole.Leader || (!Leader.IsNone && _now - _leaderHeard < _options.ElectionTimeoutMin));
+        && (Role == RaftRole.Leader || (!Leader.IsNone && _now - _lastLeaderContact < _options.ElectionTimeoutMin));
 
     private void ResetElectionTimer() =>
-        _electionDeadline = _now + _random.Between(_options.ElectionTimeoutMin, _options.ElectionTimeoutMax);
+        _electionDeadline = _now + _random.NextInRange(_options.ElectionTimeoutMin, _options.ElectionTimeoutMax);
 
     /// <summary>Whose turn it is after the lost leader: 0 for the next member in the list.</summary>
-    private int TurnOf(MemberId member) => _voters.DistanceOf(_lost, member) - 1;
+    private int GetCampaignRank(MemberId member) => _voters.GetRingDistance(_disconnectedLeader, member) - 1;
 
     /// <summary>How long to ask for pre-votes; votes get a whole time-out, since they wait for disks.</summary>
     private void ResetPreVoteTimer()
     {
         ResetElectionTimer();
-        if (_now < _turnsUntil)
+        if (_now < _staggeredElectionDeadline)
         {
             // Everybody has a turn before this member's next: a refusal by one that still heard the leader costs no
             // whole time-out.
-            _electionDeadline = _now + (_voters.Count * _options.ClosedLinkStagger);
+            _electionDeadline = _now + (_voters.Count * _options.FastElectionStagger);
         }
     }
 
     /// <summary>The time-out passed, or the leader's connection closed, without a leader.</summary>
     private void Campaign()
     {
-        if (DiskHangs)
+        if (IsDiskStalled)
         {
             ResetElectionTimer(); // It could flush no vote, and depose those who can.
             return;
         }
 
-        if (!MayCampaign)
+        if (!CanCampaign)
         {
-            ForgetLeader();
+            ClearLeader();
             ResetElectionTimer();
             return;
         }
 
-        ForgetLeader();
+        ClearLeader();
         ResetPreVoteTimer();
         if (!_options.PreVote)
         {
-            StartElection(transfer: false);
+            StartElection(isTransfer: false);
             return;
         }
 
         Role = RaftRole.PreCandidate;
-        _supporters.Clear();
-        _supporters.Add(_options.Self);
-        SendToVoters(new PreVoteRequest(Term.Next(), _log.Last, _log.LastTerm));
-        if (IsSupported())
+        _votesGranted.Clear();
+        _votesGranted.Add(_options.Self);
+        SendToVoters(new PreVoteRequest(Term.Next(), _log.LastIndex, _log.LastTerm));
+        if (HasVoteQuorum())
         {
-            StartElection(transfer: false);
+            StartElection(isTransfer: false);
         }
     }
 
-    private void StartElection(bool transfer)
+    private void StartElection(bool isTransfer)
     {
-        ForgetLeader();
+        ClearLeader();
         ResetElectionTimer();
         Role = RaftRole.Candidate;
-        _transferCampaign = transfer;
-        _supporters.Clear();
+        _isTransferCampaign = isTransfer;
+        _votesGranted.Clear();
         EnterTerm(Term.Next(), _options.Self);
-        SendToVoters(new VoteRequest(Term, _log.Last, _log.LastTerm, _transferCampaign));
+        SendToVoters(new VoteRequest(Term, _log.LastIndex, _log.LastTerm, _isTransferCampaign));
     }
 
-    private void AnswerPreVote(MemberId from, PreVoteRequest request)
+    private void HandlePreVoteRequest(MemberId from, PreVoteRequest request)
     {
         var granted =
             request.Term > Term
-            && !HearsLeader
-            && _log.IsUpToDate(request.LastIndex, request.LastTerm)
-            && !GoesBefore(from, request);
-        if (granted && _now < _turnsUntil)
+            && !HasRecentLeaderContact
+            && _log.IsUpToDate(request.LastLogIndex, request.LastLogTerm)
+            && !HasCampaignPriorityOver(from, request);
+        if (granted && _now < _staggeredElectionDeadline)
         {
             // Its campaign is under way: this member's turn comes when that has had its time.
-            _electionDeadline = Instant.Max(_electionDeadline, _now + (_voters.Count * _options.ClosedLinkStagger));
+            _electionDeadline = Instant.Max(_electionDeadline, _now + (_voters.Count * _options.FastElectionStagger));
         }
 
         Send(from, new PreVoteReply(granted ? request.Term : Term, granted));
     }
 
     /// <summary>Of two with equal logs that campaign at once after a lost leader, the first in turn goes on.</summary>
-    private bool GoesBefore(MemberId other, PreVoteRequest request) =>
+    private bool HasCampaignPriorityOver(MemberId other, PreVoteRequest request) =>
         Role == RaftRole.PreCandidate
-        && _now < _turnsUntil
-        && (request.LastIndex, request.LastTerm) == (_log.Last, _log.LastTerm)
-        && TurnOf(_options.Self) < TurnOf(other);
+        && _now < _staggeredElectionDeadline
+        && (request.LastLogIndex, request.LastLogTerm) == (_log.LastIndex, _log.LastTerm)
+        && GetCampaignRank(_options.Self) < GetCampaignRank(other);
 
-    private void CountPreVote(MemberId from, PreVoteReply reply)
+    private void HandlePreVoteReply(MemberId from, PreVoteReply reply)
     {
         if (Role != RaftRole.PreCandidate || reply.Term != Term.Next())
         {
             return;
         }
 
-        _supporters.Add(from);
-        if (IsSupported())
+        _votesGranted.Add(from);
+        if (HasVoteQuorum())
         {
-            StartElection(transfer: false);
+            StartElection(isTransfer: false);
         }
     }
 
-    private void AnswerVote(MemberId from, VoteRequest request)
+    private void HandleVoteRequest(MemberId from, VoteRequest request)
     {
-        var free = _vote.IsNone || _vote == from;
-        var granted = free && Leader.IsNone && _log.IsUpToDate(request.LastIndex, request.LastTerm);
+        var canVote = _votedFor.IsNone || _votedFor == from;
+        var granted = canVote && Leader.IsNone && _log.IsUpToDate(request.LastLogIndex, request.LastLogTerm);
         if (granted)
         {
             SetHardState(Term, from);
@@ -137,15 +137,15 @@ public sealed partial class RaftMachine
         Send(from, new VoteReply(Term, granted));
     }
 
-    private void CountVote(MemberId from, VoteReply reply)
+    private void HandleVoteReply(MemberId from, VoteReply reply)
     {
         if (Role != RaftRole.Candidate || !reply.Granted)
         {
             return;
         }
 
-        _supporters.Add(from);
-        BecomeLeaderByMajority();
+        _votesGranted.Add(from);
+        BecomeLeaderIfElected();
     }
 
     /// <summary>A candidate's own vote counts like any other: once it is flushed.</summary>
@@ -153,98 +153,100 @@ public sealed partial class RaftMachine
     {
         if (Role == RaftRole.Candidate)
         {
-            _supporters.Add(_options.Self);
-            BecomeLeaderByMajority();
+            _votesGranted.Add(_options.Self);
+            BecomeLeaderIfElected();
         }
     }
 
-    private void BecomeLeaderByMajority()
+    private void BecomeLeaderIfElected()
     {
-        if (IsSupported())
+        if (HasVoteQuorum())
         {
             BecomeLeader();
         }
     }
 
-    private bool IsSupported() =>
-        _voting.Length > 0
-        && Array.FindAll(_voting, voter => _supporters.Contains(voter.Member)).Length >= _voters.Majority;
+    private bool HasVoteQuorum() =>
+        _voterProgress.Length > 0
+        && Array.FindAll(_voterProgress, voter => _votesGranted.Contains(voter.Member)).Length >= _voters.QuorumSize;
 
     private void BecomeLeader()
     {
         Role = RaftRole.Leader;
         Leader = _options.Self;
-        _transferTo = MemberId.None;
+        _transferTarget = MemberId.None;
         _uncommittedBytes = 0;
-        _heartbeatDue = _now;
-        _quorumDeadline = _now + _options.ElectionTimeoutMin;
-        foreach (var progress in _progress)
+        _nextHeartbeatAt = _now;
+        _quorumCheckDeadline = _now + _options.ElectionTimeoutMin;
+        foreach (var progress in _memberProgress)
         {
-            progress.Reset(_log.Last);
+            progress.Reset(_log.LastIndex);
         }
 
         ResetReads();
-        if (!_options.SkipNoOpWhenCommitted || CommitIndex < _log.Last)
+        if (!_options.SkipNoOpWhenCommitted || CommitIndex < _log.LastIndex)
         {
-            _log.Append(new Entry(_log.Last + 1, Term, EntryKind.NoOp, default));
+            _log.Append(new RaftEntry(_log.LastIndex + 1, Term, EntryKind.NoOp, default));
         }
 
-        _termStart = _log.Last;
+        _termStartIndex = _log.LastIndex;
     }
 
-    private void EndLeadership()
+    private void ClearLeaderState()
     {
         FailReads();
-        ForgetSnapshot();
-        _transferTo = MemberId.None;
-        _matched = default;
-        _told = default;
-        _acknowledged = default;
+        CloseOutgoingSnapshot();
+        _transferTarget = MemberId.None;
+        _leaderMatchIndex = default;
+        _leaderCommitIndex = default;
+        _acknowledgedIndex = default;
     }
 
     private void TickLeader()
     {
-        if (_now >= _quorumDeadline && !HeardMajority() && _options.CheckQuorum)
+        if (_now >= _quorumCheckDeadline && !CheckQuorumActive() && _options.CheckQuorum)
         {
             BecomeFollower(Term, MemberId.None);
             return;
         }
 
-        if (!_transferTo.IsNone && _now >= _transferDeadline)
+        if (!_transferTarget.IsNone && _now >= _transferDeadline)
         {
-            _transferTo = MemberId.None;
+            _transferTarget = MemberId.None;
         }
 
-        if (_transferTo.IsNone && DiskHangs && OthersAreAhead())
+        if (_transferTarget.IsNone && IsDiskStalled && AreFollowersAheadOfLeader())
         {
-            Transfer(MemberId.None, _now);
+            TryTransferLeadership(MemberId.None, _now);
         }
 
-        if (_now >= _heartbeatDue)
+        if (_now >= _nextHeartbeatAt)
         {
             SendHeartbeats();
         }
     }
 
-    private bool HeardMajority()
+    private bool CheckQuorumActive()
     {
-        var heard = CountVoters(voter => voter.Active);
-        Array.ForEach(_others, progress => progress.ListenAnew());
+        var activeVoters = CountVoters(voter => voter.IsActive);
+        Array.ForEach(_peerProgress, progress => progress.ResetActivity());
 
-        _quorumDeadline = _now + _options.ElectionTimeoutMin;
-        return heard >= _voters.Majority;
+        _quorumCheckDeadline = _now + _options.ElectionTimeoutMin;
+        return activeVoters >= _voters.QuorumSize;
     }
 
     /// <summary>
     /// A majority has flushed more than this leader: it goes on without it. Where members share a disk, none is ahead.
     /// </summary>
-    private bool OthersAreAhead()
+    private bool AreFollowersAheadOfLeader()
     {
-        var ahead = Array.FindAll(_voting, voter => voter.Member != _options.Self && voter.Match > _log.Flushed).Length;
+        var ahead = Array
+            .FindAll(_voterProgress, voter => voter.Member != _options.Self && voter.MatchIndex > _log.FlushedIndex)
+            .Length;
 
         // When the disk hangs for long, one suffices: the others may lag behind just because this leader cannot read
         // its snapshot for them.
-        return ahead >= (_now - _persistSince < 2 * _options.ElectionTimeoutMax ? _voters.Majority : 1);
+        return ahead >= (_now - _persistStartedAt < 2 * _options.ElectionTimeoutMax ? _voters.QuorumSize : 1);
     }
 
     /// <summary>
@@ -253,12 +255,12 @@ public sealed partial class RaftMachine
     /// </summary>
     private void EnterTerm(Term term, MemberId vote)
     {
-        _held.Clear();
-        _matched = default;
-        _told = default;
-        _acknowledged = default;
-        _acknowledgeDue = false;
-        ForgetIncoming();
+        _messagesAwaitingFlush.Clear();
+        _leaderMatchIndex = default;
+        _leaderCommitIndex = default;
+        _acknowledgedIndex = default;
+        _isAckDue = false;
+        AbortIncomingSnapshot();
         SetHardState(term, vote);
     }
 
@@ -269,7 +271,7 @@ public sealed partial class RaftMachine
     {
         if (Role == RaftRole.Leader)
         {
-            EndLeadership();
+            ClearLeaderState();
         }
 
         if (term > Term)
@@ -292,11 +294,11 @@ public sealed partial class RaftMachine
     }
 
     /// <summary>A message of the term's leader: everybody follows it, and its time-out starts anew.</summary>
-    private void FollowLeader(MemberId leader)
+    private void OnLeaderContact(MemberId leader)
     {
         if (Role == RaftRole.Leader || (!Leader.IsNone && Leader != leader))
         {
-            throw new OrderInvariantException($"Two leaders in term {Term}: {Leader} and {leader}.");
+            throw new RaftInvariantException($"Two leaders in term {Term}: {Leader} and {leader}.");
         }
 
         if (Role != RaftRole.Follower || Leader != leader)
@@ -304,15 +306,15 @@ public sealed partial class RaftMachine
             BecomeFollower(Term, leader);
         }
 
-        _leaderHeard = _now;
-        _turnsUntil = Instant.Never;
+        _lastLeaderContact = _now;
+        _staggeredElectionDeadline = Instant.DistantPast;
         ResetElectionTimer();
     }
 
-    private void ForgetLeader()
+    private void ClearLeader()
     {
         FailForwardedReads();
         Leader = MemberId.None;
-        _leaderHeard = Instant.Never;
+        _lastLeaderContact = Instant.DistantPast;
     }
 }

@@ -10,29 +10,29 @@ namespace Ordo.Raft;
 // own could have separate majorities.
 public sealed partial class RaftMachine
 {
-    private readonly List<(LogIndex Since, Membership Members)> _memberships = []; // The one of the snapshot, and those of the log behind it.
+    private readonly List<(LogIndex Since, Membership Members)> _membershipHistory = []; // The one of the snapshot, and those of the log behind it.
     private VoterSet _voters = null!;
-    private Progress[] _progress = []; // Of all members, this one included, by their numbers.
-    private Progress[] _others = [];
-    private Progress[] _voting = []; // By place among the voters.
-    private long[] _matches = [];
+    private FollowerProgress[] _memberProgress = []; // Of all members, this one included, by their numbers.
+    private FollowerProgress[] _peerProgress = [];
+    private FollowerProgress[] _voterProgress = []; // By place among the voters.
+    private long[] _matchIndexes = [];
 
     /// <summary>Who takes part, by the last entry that says so, committed or not.</summary>
-    public Membership Members => _memberships[^1].Members;
+    public Membership Membership => _membershipHistory[^1].Members;
 
-    private bool HasVote => _voters.PlaceOf(_options.Self) >= 0;
+    private bool IsVoter => _voters.IndexOf(_options.Self) >= 0;
 
     /// <summary>
     /// Whether it may stand for election: until its removal is committed nobody else may be able to win (thesis
     /// §4.2.2).
     /// </summary>
-    private bool MayCampaign
+    private bool CanCampaign
     {
         get
         {
-            for (var place = _memberships.Count - 1; place >= 0; place--)
+            for (var index = _membershipHistory.Count - 1; index >= 0; index--)
             {
-                var (since, members) = _memberships[place];
+                var (since, members) = _membershipHistory[index];
                 if (members.Voters.Contains(_options.Self))
                 {
                     return true;
@@ -56,83 +56,83 @@ public sealed partial class RaftMachine
     /// </summary>
     public bool HasCaughtUp(MemberId member) =>
         Role == RaftRole.Leader
-        && ProgressOf(member) is { Mode: SendMode.Pipeline } progress
-        && progress.Match >= _committedAtHeartbeat;
+        && FindProgress(member) is { Mode: ReplicationMode.Pipeline } progress
+        && progress.MatchIndex >= _commitIndexAtLastHeartbeat;
 
     /// <summary>Offers another membership, of which one vote differs at most.</summary>
     /// <remarks>
     /// False when this member does not lead, or the change before is not committed yet: it may be offered again.
     /// </remarks>
     /// <param name="command">It begins with the <see cref="Membership"/>.</param>
-    public bool TryChange(MemberId origin, ReadOnlyMemory<byte> command)
+    public bool TryProposeMembershipChange(MemberId origin, ReadOnlyMemory<byte> command)
     {
         if (
-            CommitIndex < LogIndex.Max(_termStart, _memberships[^1].Since)
-            || !Membership.Read(command.Span).IsStepFrom(Members)
+            CommitIndex < LogIndex.Max(_termStartIndex, _membershipHistory[^1].Since)
+            || !Membership.Read(command.Span).DiffersByAtMostOneVoter(Membership)
         )
         {
             return false;
         }
 
-        return TryAppend(origin, command, EntryKind.Members, isNews: true);
+        return TryAppend(origin, command, EntryKind.ConfigurationChange, notifyAll: true);
     }
 
     /// <summary>An entry is in the log: what it says of the members is in force.</summary>
-    private void Follow(in Entry entry)
+    private void TrackMembershipChange(in RaftEntry entry)
     {
-        if (entry.Kind == EntryKind.Members)
+        if (entry.Kind == EntryKind.ConfigurationChange)
         {
-            _memberships.Add((entry.Index, Membership.Read(entry.Command.Span)));
-            UseMembers();
+            _membershipHistory.Add((entry.Index, Membership.Read(entry.Command.Span)));
+            RebuildProgress();
         }
     }
 
     /// <summary>Entries were replaced: what they said of the members is void.</summary>
-    private void ForgetMembersBehind(LogIndex last)
+    private void RevertMembershipAfter(LogIndex lastIndex)
     {
-        if (_memberships.RemoveAll(membership => membership.Since > last) > 0)
+        if (_membershipHistory.RemoveAll(membership => membership.Since > lastIndex) > 0)
         {
-            UseMembers();
+            RebuildProgress();
         }
     }
 
     /// <summary>A snapshot stands for the log up to an index, and for the membership of that moment.</summary>
-    private void RestartMembersAt(LogIndex index, Membership members)
+    private void RestoreMembershipFromSnapshot(LogIndex index, Membership members)
     {
-        _memberships.RemoveAll(membership => membership.Since <= index || membership.Since > _log.Last);
-        _memberships.Insert(0, (index, members));
-        UseMembers();
+        _membershipHistory.RemoveAll(membership => membership.Since <= index || membership.Since > _log.LastIndex);
+        _membershipHistory.Insert(0, (index, members));
+        RebuildProgress();
     }
 
-    private void UseMembers()
+    private void RebuildProgress()
     {
-        _voters = new VoterSet(Members.Voters);
-        _progress = [.. Members.All.Select(ProgressOrNew)];
-        _others = Array.FindAll(_progress, progress => progress.Member != _options.Self);
-        _voting = Array.FindAll(_progress, progress => _voters.PlaceOf(progress.Member) >= 0);
-        _matches = new long[_voters.Count];
+        _voters = new VoterSet(Membership.Voters);
+        _memberProgress = [.. Membership.AllMembers.Select(GetOrCreateProgress)];
+        _peerProgress = Array.FindAll(_memberProgress, progress => progress.Member != _options.Self);
+        _voterProgress = Array.FindAll(_memberProgress, progress => _voters.IndexOf(progress.Member) >= 0);
+        _matchIndexes = new long[_voters.Count];
     }
 
-    private Progress ProgressOrNew(MemberId member)
+    private FollowerProgress GetOrCreateProgress(MemberId member)
     {
-        if (ProgressOf(member) is { } known)
+        if (FindProgress(member) is { } existing)
         {
-            return known;
+            return existing;
         }
 
-        var progress = new Progress(member);
+        var progress = new FollowerProgress(member);
         if (Role == RaftRole.Leader)
         {
-            progress.Reset(_log.Last);
+            progress.Reset(_log.LastIndex);
         }
 
         return progress;
     }
 
     /// <summary>Null for somebody who does not take part, or does no more.</summary>
-    private Progress? ProgressOf(MemberId member)
+    private FollowerProgress? FindProgress(MemberId member)
     {
-        foreach (var progress in _progress)
+        foreach (var progress in _memberProgress)
         {
             if (progress.Member == member)
             {
@@ -144,12 +144,12 @@ public sealed partial class RaftMachine
     }
 
     /// <summary>How many voters meet a condition; this one counts if it has a vote.</summary>
-    private int CountVoters(Predicate<Progress> meets)
+    private int CountVoters(Predicate<FollowerProgress> predicate)
     {
         var count = 0;
-        foreach (var voter in _voting)
+        foreach (var voter in _voterProgress)
         {
-            count += voter.Member == _options.Self || meets(voter) ? 1 : 0;
+            count += voter.Member == _options.Self || predicate(voter) ? 1 : 0;
         }
 
         return count;
@@ -158,16 +158,16 @@ public sealed partial class RaftMachine
     /// <summary>
     /// A leader without a vote goes once that is committed, and has the most advanced voter take over (thesis §4.2.2).
     /// </summary>
-    private void ResignIfRemoved()
+    private void StepDownIfRemoved()
     {
-        if (HasVote || CommitIndex < _memberships[^1].Since)
+        if (IsVoter || CommitIndex < _membershipHistory[^1].Since)
         {
             return;
         }
 
-        if (MostAdvanced() is { IsNone: false } next)
+        if (FindMostUpToDateVoter() is { IsNone: false } successor)
         {
-            Send(next, new TimeoutNow(Term));
+            Send(successor, new TimeoutNow(Term));
         }
 
         BecomeFollower(Term, MemberId.None);

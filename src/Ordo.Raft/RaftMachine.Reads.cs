@@ -17,63 +17,63 @@ public sealed partial class RaftMachine
     /// </summary>
     private const int MaxForwardedReads = 1024;
 
-    private readonly List<(MemberId From, long Ticket)> _readsWaiting = [];
-    private readonly List<(MemberId From, long Ticket)> _readsInRound = [];
-    private readonly List<long> _readsForwarded = [];
+    private readonly List<(MemberId From, long Ticket)> _waitingReads = [];
+    private readonly List<(MemberId From, long Ticket)> _readsInCurrentRound = [];
+    private readonly List<long> _forwardedReads = [];
     private LogIndex _readIndex;
     private long _readRound;
-    private long _round;
+    private long _heartbeatRound;
 
     /// <summary>Asks for a point in the order that covers everything acknowledged before this call.</summary>
     /// <remarks>The effects answer with the same ticket, unless the answer is lost: the caller asks again under a new
     /// one after a while. Tickets are never used again, not after a restart either: a late answer must not pass a newer
     /// barrier.</remarks>
-    public void Barrier(long ticket)
+    public void RequestReadBarrier(long ticket)
     {
         if (Role == RaftRole.Leader)
         {
-            _readsWaiting.Add((_options.Self, ticket));
+            _waitingReads.Add((_options.Self, ticket));
         }
         else if (Leader.IsNone)
         {
-            _effects.BarriersFailed.Add(ticket);
+            _effects.FailedReadBarriers.Add(ticket);
         }
         else
         {
-            if (_readsForwarded.Count >= MaxForwardedReads)
+            if (_forwardedReads.Count >= MaxForwardedReads)
             {
                 FailForwardedReads();
             }
 
-            _readsForwarded.Add(ticket);
+            _forwardedReads.Add(ticket);
             Send(Leader, new ReadIndexRequest(Term, ticket));
         }
     }
 
     private void ResetReads()
     {
-        _round = 0;
-        _readsWaiting.Clear();
-        _readsInRound.Clear();
+        _heartbeatRound = 0;
+        _waitingReads.Clear();
+        _readsInCurrentRound.Clear();
     }
 
-    private void TakeReadRequest(MemberId from, ReadIndexRequest request)
+    private void HandleReadIndexRequest(MemberId from, ReadIndexRequest request)
     {
-        if (Role == RaftRole.Leader && _readsWaiting.Count < MaxWaitingReads)
+        if (Role == RaftRole.Leader && _waitingReads.Count < MaxWaitingReads)
         {
-            _readsWaiting.Add((from, request.Ticket));
+            _waitingReads.Add((from, request.Ticket));
         }
     }
 
-    private void TakeReadReply(ReadIndexReply reply)
+    private void HandleReadIndexReply(ReadIndexReply reply)
     {
-        if (!_readsForwarded.Remove(reply.Ticket))
+        if (!_forwardedReads.Remove(reply.Ticket))
         {
             return;
         }
 
-        AdvanceCommit(LogIndex.Min(reply.Index, LogIndex.Max(_matched, CommitIndex)));
-        _effects.BarriersPassed.Add((reply.Ticket, reply.Index));
+        AdvanceCommit(LogIndex.Min(reply.ReadIndex, LogIndex.Max(_leaderMatchIndex, CommitIndex)));
+        _effects.CompletedReadBarriers.Add((reply.Ticket, reply.ReadIndex));
     }
 
     /// <summary>
@@ -84,23 +84,23 @@ public sealed partial class RaftMachine
     /// </remarks>
     private void ConfirmReads()
     {
-        if (_readsInRound.Count > 0 && RoundConfirmed())
+        if (_readsInCurrentRound.Count > 0 && IsReadRoundConfirmed())
         {
-            FinishRound();
+            CompleteReadRound();
         }
 
-        if (_readsInRound.Count > 0 || _readsWaiting.Count == 0 || CommitIndex < _termStart)
+        if (_readsInCurrentRound.Count > 0 || _waitingReads.Count == 0 || CommitIndex < _termStartIndex)
         {
             return;
         }
 
-        _readRound = _round + 1;
+        _readRound = _heartbeatRound + 1;
         _readIndex = CommitIndex;
-        _readsInRound.AddRange(_readsWaiting);
-        _readsWaiting.Clear();
-        if (RoundConfirmed())
+        _readsInCurrentRound.AddRange(_waitingReads);
+        _waitingReads.Clear();
+        if (IsReadRoundConfirmed())
         {
-            FinishRound();
+            CompleteReadRound();
         }
         else
         {
@@ -108,52 +108,52 @@ public sealed partial class RaftMachine
         }
     }
 
-    private bool RoundConfirmed()
+    private bool IsReadRoundConfirmed()
     {
         var confirmed = 0;
-        foreach (var voter in _voting)
+        foreach (var voter in _voterProgress)
         {
-            confirmed += voter.Member == _options.Self || voter.Round >= _readRound ? 1 : 0;
+            confirmed += voter.Member == _options.Self || voter.AckedHeartbeatRound >= _readRound ? 1 : 0;
         }
 
-        return confirmed >= _voters.Majority;
+        return confirmed >= _voters.QuorumSize;
     }
 
-    private void FinishRound()
+    private void CompleteReadRound()
     {
-        foreach (var (from, ticket) in _readsInRound)
+        foreach (var (from, ticket) in _readsInCurrentRound)
         {
             if (from == _options.Self)
             {
-                _effects.BarriersPassed.Add((ticket, _readIndex));
+                _effects.CompletedReadBarriers.Add((ticket, _readIndex));
                 continue;
             }
 
-            if (ProgressOf(from) is { } progress)
+            if (FindProgress(from) is { } progress)
             {
-                progress.CommitWanted = LogIndex.Max(progress.CommitWanted, _readIndex);
+                progress.AwaitedCommitIndex = LogIndex.Max(progress.AwaitedCommitIndex, _readIndex);
             }
 
             Send(from, new ReadIndexReply(Term, ticket, _readIndex));
         }
 
-        _readsInRound.Clear();
+        _readsInCurrentRound.Clear();
     }
 
     /// <summary>The leadership is over: own barriers fail, followers ask the next leader.</summary>
     private void FailReads()
     {
-        FailOwn(_readsWaiting);
-        FailOwn(_readsInRound);
+        FailLocalReads(_waitingReads);
+        FailLocalReads(_readsInCurrentRound);
     }
 
-    private void FailOwn(List<(MemberId From, long Ticket)> reads)
+    private void FailLocalReads(List<(MemberId From, long Ticket)> reads)
     {
         foreach (var (from, ticket) in reads)
         {
             if (from == _options.Self)
             {
-                _effects.BarriersFailed.Add(ticket);
+                _effects.FailedReadBarriers.Add(ticket);
             }
         }
 
@@ -162,7 +162,7 @@ public sealed partial class RaftMachine
 
     private void FailForwardedReads()
     {
-        _effects.BarriersFailed.AddRange(_readsForwarded);
-        _readsForwarded.Clear();
+        _effects.FailedReadBarriers.AddRange(_forwardedReads);
+        _forwardedReads.Clear();
     }
 }

@@ -6,50 +6,50 @@ namespace Ordo.Raft;
 // Log replication: paper §5.3 and §5.4.2; batching, pipelining and writing in parallel to the disk: thesis §10.2.
 public sealed partial class RaftMachine
 {
-    private Instant _heartbeatDue;
-    private Instant _quorumDeadline;
-    private LogIndex _committedAtHeartbeat;
-    private LogIndex _termStart;
+    private Instant _nextHeartbeatAt;
+    private Instant _quorumCheckDeadline;
+    private LogIndex _commitIndexAtLastHeartbeat;
+    private LogIndex _termStartIndex;
     private long _uncommittedBytes;
 
     // Follower: how far the log is known to equal the leader's, how far that is committed as told, and what of it was
     // acknowledged.
-    private LogIndex _matched;
-    private LogIndex _told;
-    private LogIndex _acknowledged;
-    private bool _acknowledgeDue;
+    private LogIndex _leaderMatchIndex;
+    private LogIndex _leaderCommitIndex;
+    private LogIndex _acknowledgedIndex;
+    private bool _isAckDue;
 
-    private Instant LeaderTimer => Instant.Min(_heartbeatDue, _quorumDeadline);
+    private Instant NextLeaderDeadline => Instant.Min(_nextHeartbeatAt, _quorumCheckDeadline);
 
-    /// <summary>Whether <see cref="TrySubmit"/> would take a command now.</summary>
-    public bool AcceptsCommands =>
-        Role == RaftRole.Leader && _transferTo.IsNone && _uncommittedBytes <= _options.MaxUncommittedBytes;
+    /// <summary>Whether <see cref="TryPropose"/> would take a command now.</summary>
+    public bool CanAcceptProposals =>
+        Role == RaftRole.Leader && _transferTarget.IsNone && _uncommittedBytes <= _options.MaxUncommittedBytes;
 
     /// <summary>
     /// Offers a command of a member. False when this one does not order or is too busy: it may be offered again.
     /// </summary>
-    /// <param name="isNews">
+    /// <param name="notifyAll">
     /// Whether somebody at any member may wait for it: then all hear at once that it is ordered.
     /// </param>
-    public bool TrySubmit(MemberId origin, ReadOnlyMemory<byte> command, bool isNews = false) =>
-        TryAppend(origin, command, EntryKind.Command, isNews);
+    public bool TryPropose(MemberId origin, ReadOnlyMemory<byte> command, bool notifyAll = false) =>
+        TryAppend(origin, command, EntryKind.Command, notifyAll);
 
-    private bool TryAppend(MemberId origin, ReadOnlyMemory<byte> command, EntryKind kind, bool isNews)
+    private bool TryAppend(MemberId origin, ReadOnlyMemory<byte> command, EntryKind kind, bool notifyAll)
     {
-        if (!AcceptsCommands)
+        if (!CanAcceptProposals)
         {
             return false;
         }
 
-        var entry = new Entry(_log.Last + 1, Term, kind, command);
+        var entry = new RaftEntry(_log.LastIndex + 1, Term, kind, command);
         _log.Append(entry);
-        Follow(entry);
-        _uncommittedBytes += entry.Weight;
-        foreach (var progress in _progress)
+        TrackMembershipChange(entry);
+        _uncommittedBytes += entry.EstimatedBytes;
+        foreach (var progress in _memberProgress)
         {
-            if (isNews || progress.Member == origin)
+            if (notifyAll || progress.Member == origin)
             {
-                progress.CommitWanted = entry.Index;
+                progress.AwaitedCommitIndex = entry.Index;
             }
         }
 
@@ -58,14 +58,17 @@ public sealed partial class RaftMachine
 
     private void SendHeartbeats()
     {
-        _round++;
-        _heartbeatDue = _now + _options.HeartbeatInterval;
-        _committedAtHeartbeat = CommitIndex;
-        foreach (var progress in _others)
+        _heartbeatRound++;
+        _nextHeartbeatAt = _now + _options.HeartbeatInterval;
+        _commitIndexAtLastHeartbeat = CommitIndex;
+        foreach (var progress in _peerProgress)
         {
-            progress.MarkSent(_round);
-            progress.CommitTold = LogIndex.Max(progress.CommitTold, LogIndex.Min(CommitIndex, progress.Match));
-            Send(progress.Member, new Heartbeat(Term, LogIndex.Min(CommitIndex, progress.Match), _round));
+            progress.OnHeartbeatSent(_heartbeatRound);
+            progress.SentCommitIndex = LogIndex.Max(
+                progress.SentCommitIndex,
+                LogIndex.Min(CommitIndex, progress.MatchIndex)
+            );
+            Send(progress.Member, new Heartbeat(Term, LogIndex.Min(CommitIndex, progress.MatchIndex), _heartbeatRound));
         }
     }
 
@@ -74,138 +77,145 @@ public sealed partial class RaftMachine
     /// </summary>
     private void AdvanceLeaderCommit()
     {
-        for (var place = 0; place < _voting.Length; place++)
+        for (var voterIndex = 0; voterIndex < _voterProgress.Length; voterIndex++)
         {
-            _matches[place] = (_voting[place].Member == _options.Self ? _log.Flushed : _voting[place].Match).Value;
+            _matchIndexes[voterIndex] = (
+                _voterProgress[voterIndex].Member == _options.Self
+                    ? _log.FlushedIndex
+                    : _voterProgress[voterIndex].MatchIndex
+            ).Value;
         }
 
-        var reached = new LogIndex(_voters.ReachedByMajority(_matches));
-        if (reached <= CommitIndex || _log.TermAt(reached) != Term)
+        var quorumIndex = new LogIndex(_voters.ComputeQuorumIndex(_matchIndexes));
+        if (quorumIndex <= CommitIndex || _log.TermAt(quorumIndex) != Term)
         {
             return;
         }
 
-        for (var index = CommitIndex + 1; index <= reached; index += 1)
+        for (var index = CommitIndex + 1; index <= quorumIndex; index += 1)
         {
-            _uncommittedBytes -= index > _termStart ? _log[index].Weight : 0;
+            _uncommittedBytes -= index > _termStartIndex ? _log[index].EstimatedBytes : 0;
         }
 
-        AdvanceCommit(reached);
-        ResignIfRemoved();
+        AdvanceCommit(quorumIndex);
+        StepDownIfRemoved();
     }
 
     private void SendToFollowers()
     {
-        foreach (var progress in _others)
+        foreach (var progress in _peerProgress)
         {
             SendEntries(progress);
-            TellCommit(progress);
+            SendCommitNotice(progress);
         }
 
-        ContinueTransfer();
-        if (_snapshot is not null && !AnyoneTakesSnapshot())
+        ContinueLeadershipTransfer();
+        if (_outgoingSnapshot is not null && !IsSendingSnapshot())
         {
-            ForgetSnapshot();
+            CloseOutgoingSnapshot();
         }
     }
 
-    private void SendEntries(Progress to)
+    private void SendEntries(FollowerProgress follower)
     {
-        if (to.Mode != SendMode.Snapshot && to.Next <= _log.Base)
+        if (follower.Mode != ReplicationMode.Snapshot && follower.NextIndex <= _log.BaseIndex)
         {
-            to.StartSnapshot();
+            follower.BecomeSnapshot();
         }
 
-        switch (to.Mode)
+        switch (follower.Mode)
         {
-            case SendMode.Snapshot:
-                SendChunks(to);
+            case ReplicationMode.Snapshot:
+                SendSnapshotChunks(follower);
                 break;
-            case SendMode.Probe when !to.ProbeSent:
-                to.ProbeEnd = SendAppend(to);
-                to.ProbeSent = true;
-                to.SentInRound = _round;
+            case ReplicationMode.Probe when !follower.IsProbeInFlight:
+                follower.ProbeLastIndex = SendAppend(follower);
+                follower.IsProbeInFlight = true;
+                follower.LastSendRound = _heartbeatRound;
                 break;
-            case SendMode.Pipeline:
-                while (to.Next <= _log.Last && to.InflightCount < _options.MaxInflightAppends)
+            case ReplicationMode.Pipeline:
+                while (follower.NextIndex <= _log.LastIndex && follower.InflightCount < _options.MaxInflightAppends)
                 {
-                    to.Sent(SendAppend(to));
+                    follower.OnEntriesSent(SendAppend(follower));
                 }
 
                 break;
         }
     }
 
-    private LogIndex SendAppend(Progress to)
+    private LogIndex SendAppend(FollowerProgress follower)
     {
-        var previous = to.Next - 1;
-        var previousTerm = _log.TermAt(previous) ?? throw new OrderInvariantException($"Entry {previous} is cut off.");
-        var entries = _log.Slice(to.Next, _options.MaxAppendBytes);
+        var previous = follower.NextIndex - 1;
+        var previousTerm = _log.TermAt(previous) ?? throw new RaftInvariantException($"Entry {previous} is cut off.");
+        var entries = _log.Slice(follower.NextIndex, _options.MaxAppendBytes);
         var last = previous + entries.Length;
-        to.CommitTold = LogIndex.Max(to.CommitTold, LogIndex.Min(CommitIndex, last));
-        Send(to.Member, new AppendRequest(Term, previous, previousTerm, CommitIndex, entries));
+        follower.SentCommitIndex = LogIndex.Max(follower.SentCommitIndex, LogIndex.Min(CommitIndex, last));
+        Send(follower.Member, new AppendRequest(Term, previous, previousTerm, CommitIndex, entries));
         return last;
     }
 
     /// <summary>
     /// Members with waiting clients hear of a new commit index at once, even before they have flushed so far.
     /// </summary>
-    private void TellCommit(Progress to)
+    private void SendCommitNotice(FollowerProgress follower)
     {
-        var known = LogIndex.Min(CommitIndex, to.Mode == SendMode.Pipeline ? to.Next - 1 : to.Match);
-        if (known > to.CommitTold && to.CommitTold < to.CommitWanted)
+        var commitIndex = LogIndex.Min(
+            CommitIndex,
+            follower.Mode == ReplicationMode.Pipeline ? follower.NextIndex - 1 : follower.MatchIndex
+        );
+        if (commitIndex > follower.SentCommitIndex && follower.SentCommitIndex < follower.AwaitedCommitIndex)
         {
-            to.CommitTold = known;
-            Send(to.Member, new CommitNotice(Term, known));
+            follower.SentCommitIndex = commitIndex;
+            Send(follower.Member, new CommitNotice(Term, commitIndex));
         }
     }
 
     /// <summary>The AppendEntries receiver of figure 2.</summary>
-    private void TakeEntries(MemberId from, AppendRequest request)
+    private void HandleAppendEntries(MemberId from, AppendRequest request)
     {
-        FollowLeader(from);
-        var previous = request.Previous;
+        OnLeaderContact(from);
+        var previous = request.PrevLogIndex;
         var entries = request.Entries.Span;
         if (previous <= CommitIndex)
         {
             // What is committed agrees by the Leader Completeness Property, and some of it may be cut off here.
-            var known = (int)Math.Min(CommitIndex - previous, entries.Length);
-            ExpectOwnHistory(from, previous, request.PreviousTerm);
-            if (known > 0)
+            var committedCount = (int)Math.Min(CommitIndex - previous, entries.Length);
+            AssertCommittedEntryMatches(from, previous, request.PrevLogTerm);
+            if (committedCount > 0)
             {
-                ExpectOwnHistory(from, entries[known - 1].Index, entries[known - 1].Term);
+                AssertCommittedEntryMatches(from, entries[committedCount - 1].Index, entries[committedCount - 1].Term);
             }
 
-            entries = entries[known..];
+            entries = entries[committedCount..];
             previous = CommitIndex;
         }
-        else if (!_log.Matches(previous, request.PreviousTerm))
+        else if (!_log.Matches(previous, request.PrevLogTerm))
         {
-            Send(from, Reject(request));
+            Send(from, CreateAppendRejection(request));
             return;
         }
 
-        AppendNew(entries);
-        _matched = LogIndex.Max(_matched, previous + entries.Length);
-        _acknowledgeDue = true;
-        AdvanceCommit(LogIndex.Min(LogIndex.Max(request.Commit, _told), _matched));
+        AppendNewEntries(entries);
+        _leaderMatchIndex = LogIndex.Max(_leaderMatchIndex, previous + entries.Length);
+        _isAckDue = true;
+        AdvanceCommit(LogIndex.Min(LogIndex.Max(request.LeaderCommit, _leaderCommitIndex), _leaderMatchIndex));
     }
 
     /// <summary>
     /// A leader with another entry in the place of a committed one has won by the votes of members that forgot it.
     /// </summary>
-    private void ExpectOwnHistory(MemberId leader, LogIndex index, Term term)
+    private void AssertCommittedEntryMatches(MemberId leader, LogIndex index, Term term)
     {
-        if (_log.TermAt(index) is { } own && own != term)
+        if (_log.TermAt(index) is { } localTerm && localTerm != term)
         {
-            throw new OrderInvariantException(
+            throw new RaftInvariantException(
                 $"Entry {index} is ordered for ever, and member {leader} leads with another one in its place: members were set back to older copies of their directories, and ids were given twice. "
                     + "See docs/OPERATIONS.md, \"Never restore a directory\"."
             );
         }
     }
 
-    private void AppendNew(ReadOnlySpan<Entry> entries)
+    private void AppendNewEntries(ReadOnlySpan<RaftEntry> entries)
     {
         foreach (var entry in entries)
         {
@@ -214,31 +224,31 @@ public sealed partial class RaftMachine
                 continue;
             }
 
-            if (entry.Index <= _log.Last)
+            if (entry.Index <= _log.LastIndex)
             {
                 if (entry.Index <= CommitIndex)
                 {
-                    throw new OrderInvariantException($"Entry {entry.Index} is committed and would be replaced.");
+                    throw new RaftInvariantException($"Entry {entry.Index} is committed and would be replaced.");
                 }
 
                 _log.TruncateAfter(entry.Index - 1);
-                ForgetMembersBehind(entry.Index - 1);
+                RevertMembershipAfter(entry.Index - 1);
             }
 
             _log.Append(entry);
-            Follow(entry);
+            TrackMembershipChange(entry);
         }
     }
 
-    private AppendRejected Reject(AppendRequest request)
+    private AppendRejected CreateAppendRejection(AppendRequest request)
     {
-        if (!_options.ConflictHints)
+        if (!_options.UseConflictHints)
         {
-            return new AppendRejected(Term, request.Previous, default, default);
+            return new AppendRejected(Term, request.PrevLogIndex, default, default);
         }
 
-        var hint = _log.LastWithTermAtMost(request.Previous, request.PreviousTerm);
-        return new AppendRejected(Term, request.Previous, hint, _log.TermAt(hint) ?? default);
+        var hint = _log.FindLastIndexWithTermAtMost(request.PrevLogIndex, request.PrevLogTerm);
+        return new AppendRejected(Term, request.PrevLogIndex, hint, _log.TermAt(hint) ?? default);
     }
 
     /// <summary>
@@ -246,26 +256,26 @@ public sealed partial class RaftMachine
     /// </summary>
     private void AcknowledgeEntries()
     {
-        var flushed = LogIndex.Min(_matched, _log.Flushed);
-        if (Leader.IsNone || (flushed <= _acknowledged && !(_acknowledgeDue && _matched <= _log.Flushed)))
+        var flushed = LogIndex.Min(_leaderMatchIndex, _log.FlushedIndex);
+        if (Leader.IsNone || (flushed <= _acknowledgedIndex && !(_isAckDue && _leaderMatchIndex <= _log.FlushedIndex)))
         {
             return;
         }
 
-        _acknowledged = flushed;
-        _acknowledgeDue = false;
+        _acknowledgedIndex = flushed;
+        _isAckDue = false;
         Send(Leader, new AppendAccepted(Term, flushed));
     }
 
-    private void EntriesAccepted(MemberId from, AppendAccepted reply)
+    private void HandleAppendAccepted(MemberId from, AppendAccepted reply)
     {
-        if (Role == RaftRole.Leader && ProgressOf(from) is { } progress)
+        if (Role == RaftRole.Leader && FindProgress(from) is { } progress)
         {
-            var probeArrived = progress.Mode == SendMode.Probe && reply.Match >= progress.Next - 1;
-            Acknowledged(
+            var probeArrived = progress.Mode == ReplicationMode.Probe && reply.MatchIndex >= progress.NextIndex - 1;
+            UpdateFollowerProgress(
                 progress,
-                reply.Match,
-                received: probeArrived ? LogIndex.Max(reply.Match, progress.ProbeEnd) : reply.Match
+                reply.MatchIndex,
+                receivedIndex: probeArrived ? LogIndex.Max(reply.MatchIndex, progress.ProbeLastIndex) : reply.MatchIndex
             );
         }
     }
@@ -273,47 +283,47 @@ public sealed partial class RaftMachine
     /// <summary>
     /// The follower has flushed up to one index and has up to another in memory: what it has need not be sent again.
     /// </summary>
-    private void Acknowledged(Progress from, LogIndex match, LogIndex received)
+    private void UpdateFollowerProgress(FollowerProgress follower, LogIndex matchIndex, LogIndex receivedIndex)
     {
-        if (match > _log.Last)
+        if (matchIndex > _log.LastIndex)
         {
-            throw new OrderInvariantException(
-                $"Member {from.Member} acknowledges {match}, the log ends at {_log.Last}."
+            throw new RaftInvariantException(
+                $"Member {follower.Member} acknowledges {matchIndex}, the log ends at {_log.LastIndex}."
             );
         }
 
-        from.Active = true;
-        var news = from.Acknowledge(match);
-        var agrees = from.Mode switch
+        follower.IsActive = true;
+        var advanced = follower.TryAdvanceMatchIndex(matchIndex);
+        var logsMatch = follower.Mode switch
         {
-            SendMode.Probe => received >= from.Next - 1 || news,
-            SendMode.Snapshot => from.Match >= _log.Base,
+            ReplicationMode.Probe => receivedIndex >= follower.NextIndex - 1 || advanced,
+            ReplicationMode.Snapshot => follower.MatchIndex >= _log.BaseIndex,
             _ => false,
         };
-        if (agrees)
+        if (logsMatch)
         {
-            from.StartPipeline(received);
+            follower.BecomePipeline(receivedIndex);
         }
     }
 
-    private void EntriesRejected(MemberId from, AppendRejected reply)
+    private void HandleAppendRejected(MemberId from, AppendRejected reply)
     {
-        if (Role != RaftRole.Leader || ProgressOf(from) is not { } progress)
+        if (Role != RaftRole.Leader || FindProgress(from) is not { } progress)
         {
             return;
         }
 
-        progress.Active = true;
-        if (_options.FollowersForget && reply.Rejected <= progress.Match)
+        progress.IsActive = true;
+        if (_options.AllowFollowerLogLoss && reply.RejectedIndex <= progress.MatchIndex)
         {
-            progress.StartOver();
+            progress.ResetMatchIndex();
             return;
         }
 
         var stale = progress.Mode switch
         {
-            SendMode.Probe => reply.Rejected != progress.Next - 1,
-            SendMode.Pipeline => reply.Rejected <= progress.Match,
+            ReplicationMode.Probe => reply.RejectedIndex != progress.NextIndex - 1,
+            ReplicationMode.Pipeline => reply.RejectedIndex <= progress.MatchIndex,
             _ => true,
         };
         if (stale)
@@ -321,62 +331,70 @@ public sealed partial class RaftMachine
             return;
         }
 
-        var agreed = _options.ConflictHints
-            ? _log.LastWithTermAtMost(LogIndex.Min(reply.HintIndex, reply.Rejected - 1), reply.HintTerm)
-            : reply.Rejected - 1;
-        progress.StartProbe(LogIndex.Max(agreed + 1, new LogIndex(1)));
+        var lastPossibleMatch = _options.UseConflictHints
+            ? _log.FindLastIndexWithTermAtMost(LogIndex.Min(reply.HintIndex, reply.RejectedIndex - 1), reply.HintTerm)
+            : reply.RejectedIndex - 1;
+        progress.BecomeProbe(LogIndex.Max(lastPossibleMatch + 1, new LogIndex(1)));
     }
 
-    private void TakeHeartbeat(MemberId from, Heartbeat beat)
+    private void HandleHeartbeat(MemberId from, Heartbeat heartbeat)
     {
-        FollowLeader(from);
-        AdvanceCommit(beat.Commit);
-        Send(from, new HeartbeatReply(Term, beat.Round, _matched, LogIndex.Min(_matched, _log.Flushed)));
+        OnLeaderContact(from);
+        AdvanceCommit(heartbeat.LeaderCommit);
+        Send(
+            from,
+            new HeartbeatReply(
+                Term,
+                heartbeat.Round,
+                _leaderMatchIndex,
+                LogIndex.Min(_leaderMatchIndex, _log.FlushedIndex)
+            )
+        );
     }
 
-    private void TakeCommit(MemberId from, CommitNotice notice)
+    private void HandleCommitNotice(MemberId from, CommitNotice notice)
     {
-        FollowLeader(from);
-        _told = LogIndex.Max(_told, notice.Commit);
-        AdvanceCommit(LogIndex.Min(_told, _matched));
+        OnLeaderContact(from);
+        _leaderCommitIndex = LogIndex.Max(_leaderCommitIndex, notice.LeaderCommit);
+        AdvanceCommit(LogIndex.Min(_leaderCommitIndex, _leaderMatchIndex));
     }
 
-    private void HeartbeatAnswered(MemberId from, HeartbeatReply reply)
+    private void HandleHeartbeatReply(MemberId from, HeartbeatReply reply)
     {
-        if (Role != RaftRole.Leader || ProgressOf(from) is not { } progress)
+        if (Role != RaftRole.Leader || FindProgress(from) is not { } progress)
         {
             return;
         }
 
-        progress.Round = Math.Max(progress.Round, reply.Round);
-        Acknowledged(progress, reply.Match, reply.Received);
+        progress.AckedHeartbeatRound = Math.Max(progress.AckedHeartbeatRound, reply.Round);
+        UpdateFollowerProgress(progress, reply.MatchIndex, reply.ReceivedIndex);
         var lost =
-            progress.Mode == SendMode.Pipeline
-                ? reply.Round >= progress.MarkedRound && reply.Received < progress.SentAtMark
-                : reply.Round > progress.SentInRound;
+            progress.Mode == ReplicationMode.Pipeline
+                ? reply.Round >= progress.LossCheckRound && reply.ReceivedIndex < progress.LossCheckIndex
+                : reply.Round > progress.LastSendRound;
         if (lost)
         {
-            RestartSending(progress); // What was sent before that heartbeat has not arrived.
+            RestartReplication(progress); // What was sent before that heartbeat has not arrived.
         }
     }
 
     /// <summary>
     /// What is under way may be lost: a pipeline goes back to the match, and a probe asks for its own again.
     /// </summary>
-    private static void RestartSending(Progress progress)
+    private static void RestartReplication(FollowerProgress progress)
     {
         switch (progress.Mode)
         {
-            case SendMode.Snapshot:
-                progress.SnapshotSent = progress.SnapshotOffset;
-                progress.ChunksSent = false;
-                progress.AsksWithOneChunk = true;
+            case ReplicationMode.Snapshot:
+                progress.SnapshotSentOffset = progress.SnapshotAckedOffset;
+                progress.IsSnapshotPaused = false;
+                progress.IsProbingSnapshot = true;
                 break;
-            case SendMode.Probe:
-                progress.ProbeSent = false;
+            case ReplicationMode.Probe:
+                progress.IsProbeInFlight = false;
                 break;
-            case SendMode.Pipeline:
-                progress.StartProbe(progress.Match + 1);
+            case ReplicationMode.Pipeline:
+                progress.BecomeProbe(progress.MatchIndex + 1);
                 break;
         }
     }

@@ -8,30 +8,33 @@ namespace Ordo.Raft;
 public sealed partial class RaftMachine
 {
     // Leader: the snapshot that is open for others, without its bytes.
-    private SnapshotPart? _snapshot;
-    private bool _snapshotAsked;
+    private SnapshotPart? _outgoingSnapshot;
+    private bool _isSnapshotOpenPending;
 
     // Follower: the snapshot that is coming in. Its bytes are with the driver.
-    private LogIndex _incomingIndex;
-    private Term _incomingTerm;
-    private long _incomingTotal;
-    private long _incomingEnd;
-    private long _takenEnd;
-    private Instant _noSnapshotBefore = Instant.Never;
+    private LogIndex _incomingSnapshotIndex;
+    private Term _incomingSnapshotTerm;
+    private long _incomingSnapshotBytes;
+    private long _snapshotReceivedOffset;
+    private long _snapshotWrittenOffset;
+    private Instant _snapshotRetryAt = Instant.DistantPast;
 
     /// <summary>A snapshot up to this index is durable here, so that entries up to it may go.</summary>
-    /// <remarks>The last <paramref name="keep"/> of them stay, as far as they weigh no more than
-    /// <paramref name="keepBytes"/>: they spare a member that is a little behind the whole snapshot.</remarks>
-    public void Compact(LogIndex snapshotIndex, int keep, long keepBytes)
+    /// <remarks>The last <paramref name="retainEntries"/> of them stay, as far as they weigh no more than
+    /// <paramref name="retainBytes"/>: they spare a member that is a little behind the whole snapshot.</remarks>
+    public void Compact(LogIndex snapshotIndex, int retainEntries, long retainBytes)
     {
-        var covered = LogIndex.Min(LogIndex.Min(snapshotIndex, _delivered), _log.Last);
-        var limit = _log.StepBack(covered, keep, keepBytes);
-        if (_snapshot is { } sending && AnyoneTakesSnapshot())
+        var covered = LogIndex.Min(LogIndex.Min(snapshotIndex, _lastApplied), _log.LastIndex);
+        var limit = _log.FindCompactionIndex(covered, retainEntries, retainBytes);
+        if (_outgoingSnapshot is { } sending && IsSendingSnapshot())
         {
             // Whoever gets it would need the next one if what comes behind it were gone by then. That has a limit, too.
             limit = LogIndex.Min(
                 limit,
-                LogIndex.Max(sending.Index, _log.StepBack(covered, int.MaxValue, _options.MaxKeptForSnapshot))
+                LogIndex.Max(
+                    sending.Index,
+                    _log.FindCompactionIndex(covered, int.MaxValue, _options.MaxLogBytesDuringSnapshotTransfer)
+                )
             );
         }
 
@@ -39,45 +42,45 @@ public sealed partial class RaftMachine
     }
 
     /// <summary>
-    /// The snapshot asked for by <see cref="OrderEffects.WantSnapshot"/> is open; this says which one it is.
+    /// The snapshot asked for by <see cref="RaftEffects.ShouldOpenSnapshot"/> is open; this says which one it is.
     /// </summary>
-    public void SnapshotOpened(SnapshotPart snapshot)
+    public void OnSnapshotOpened(SnapshotPart snapshot)
     {
-        _snapshotAsked = false;
-        if (Role == RaftRole.Leader && AnyoneTakesSnapshot() && _log.TermAt(snapshot.Index) is not null)
+        _isSnapshotOpenPending = false;
+        if (Role == RaftRole.Leader && IsSendingSnapshot() && _log.TermAt(snapshot.Index) is not null)
         {
-            _snapshot = snapshot;
+            _outgoingSnapshot = snapshot;
         }
         else
         {
-            _effects.SnapshotDone = true;
+            _effects.ShouldCloseSnapshot = true;
         }
     }
 
     /// <summary>
     /// The open snapshot was damaged, and there is another one: whoever takes it begins anew with that.
     /// </summary>
-    public void SnapshotReplaced()
+    public void OnSnapshotReplaced()
     {
-        foreach (var progress in _progress)
+        foreach (var progress in _memberProgress)
         {
-            if (progress.Mode == SendMode.Snapshot)
+            if (progress.Mode == ReplicationMode.Snapshot)
             {
-                progress.StartSnapshot();
+                progress.BecomeSnapshot();
             }
         }
 
-        _snapshotAsked = false;
-        ForgetSnapshot();
+        _isSnapshotOpenPending = false;
+        CloseOutgoingSnapshot();
     }
 
-    /// <summary>A part asked for by <see cref="OrderEffects.SnapshotReads"/>.</summary>
-    public void PartRead(MemberId to, SnapshotPart part)
+    /// <summary>A part asked for by <see cref="RaftEffects.SnapshotReadRequests"/>.</summary>
+    public void OnSnapshotPartRead(MemberId to, SnapshotPart part)
     {
-        if (ProgressOf(to) is { ReadPending: true } progress)
+        if (FindProgress(to) is { IsSnapshotReadPending: true } progress)
         {
-            progress.ReadPending = false;
-            progress.Part = part;
+            progress.IsSnapshotReadPending = false;
+            progress.BufferedSnapshotPart = part;
         }
     }
 
@@ -85,14 +88,14 @@ public sealed partial class RaftMachine
     /// The snapshot to install is durable. False: more was delivered meanwhile, so that it must not become the state.
     /// </summary>
     /// <param name="members">Who took part at that index; null for those of <see cref="RaftOptions.Voters"/>.</param>
-    public bool SnapshotInstalled(LogIndex index, Term term, Membership? members = null)
+    public bool TryInstallSnapshot(LogIndex index, Term term, Membership? members = null)
     {
-        if (index >= _incomingIndex)
+        if (index >= _incomingSnapshotIndex)
         {
-            _incomingIndex = default;
+            _incomingSnapshotIndex = default;
         }
 
-        if (index <= _delivered)
+        if (index <= _lastApplied)
         {
             return false;
         }
@@ -106,169 +109,208 @@ public sealed partial class RaftMachine
             _log.Reset(index, term);
         }
 
-        RestartMembersAt(index, members ?? new Membership(_options.Voters));
+        RestoreMembershipFromSnapshot(index, members ?? new Membership(_options.Voters));
 
         CommitIndex = LogIndex.Max(CommitIndex, index);
-        _delivered = index;
-        _matched = LogIndex.Max(_matched, index);
-        _acknowledgeDue = true;
+        _lastApplied = index;
+        _leaderMatchIndex = LogIndex.Max(_leaderMatchIndex, index);
+        _isAckDue = true;
         return true;
     }
 
     /// <summary>
-    /// The disk has taken the parts of that snapshot up to <paramref name="end"/>: the leader may send more.
+    /// The disk has taken the parts of that snapshot up to <paramref name="endOffset"/>: the leader may send more.
     /// </summary>
-    public void PartTaken(LogIndex index, long end)
+    public void OnSnapshotPartWritten(LogIndex index, long endOffset)
     {
-        if (index != _incomingIndex || end <= _takenEnd || end > _incomingEnd)
+        if (
+            index != _incomingSnapshotIndex
+            || endOffset <= _snapshotWrittenOffset
+            || endOffset > _snapshotReceivedOffset
+        )
         {
             return; // It belongs to another leader's.
         }
 
-        _takenEnd = end;
+        _snapshotWrittenOffset = endOffset;
         if (!Leader.IsNone)
         {
-            AnswerChunks(Leader);
+            SendSnapshotProgress(Leader);
         }
     }
 
     /// <summary>
     /// That snapshot could not be written for want of room: nothing changed, and after a while it is asked for again.
     /// </summary>
-    public void SnapshotRefused(LogIndex index, Instant now)
+    public void OnSnapshotWriteFailed(LogIndex index, Instant now)
     {
         _now = now;
-        _incomingIndex = index == _incomingIndex ? default : _incomingIndex;
-        _noSnapshotBefore = now + _options.SnapshotRetryAfter;
+        _incomingSnapshotIndex = index == _incomingSnapshotIndex ? default : _incomingSnapshotIndex;
+        _snapshotRetryAt = now + _options.SnapshotRetryDelay;
     }
 
     /// <summary>A follower that does not answer takes nothing: neither an open file nor log is kept for it.</summary>
-    private bool AnyoneTakesSnapshot() => Array.Exists(_progress, p => p is { Mode: SendMode.Snapshot, Answers: true });
+    private bool IsSendingSnapshot() =>
+        Array.Exists(_memberProgress, p => p is { Mode: ReplicationMode.Snapshot, IsResponsive: true });
 
     /// <summary>Sends pieces until so many are under way that the follower always has one to take in.</summary>
-    private void SendChunks(Progress to)
+    private void SendSnapshotChunks(FollowerProgress follower)
     {
-        if (to.ChunksSent || !to.Answers)
+        if (follower.IsSnapshotPaused || !follower.IsResponsive)
         {
             return;
         }
 
-        if (_snapshot is not { } snapshot || snapshot.Index < _log.Base)
+        if (_outgoingSnapshot is not { } snapshot || snapshot.Index < _log.BaseIndex)
         {
-            _snapshot = null;
-            _effects.WantSnapshot |= !_snapshotAsked;
-            _snapshotAsked = true;
-            to.StartSnapshot();
+            _outgoingSnapshot = null;
+            _effects.ShouldOpenSnapshot |= !_isSnapshotOpenPending;
+            _isSnapshotOpenPending = true;
+            follower.BecomeSnapshot();
             return;
         }
 
-        to.SentInRound = _round;
-        while (!to.ChunksSent)
+        follower.LastSendRound = _heartbeatRound;
+        while (!follower.IsSnapshotPaused)
         {
-            var offset = Math.Min(to.SnapshotSent, snapshot.Total);
+            var offset = Math.Min(follower.SnapshotSentOffset, snapshot.TotalBytes);
             var bytes =
-                to.Part is { } part && part.Index == snapshot.Index && offset >= part.Offset && offset < part.End
+                follower.BufferedSnapshotPart is { } part
+                && part.Index == snapshot.Index
+                && offset >= part.Offset
+                && offset < part.EndOffset
                     ? part.Bytes[(int)(offset - part.Offset)..]
                     : default;
-            if (bytes.IsEmpty && offset < snapshot.Total)
+            if (bytes.IsEmpty && offset < snapshot.TotalBytes)
             {
-                if (!to.ReadPending)
+                if (!follower.IsSnapshotReadPending)
                 {
-                    to.ReadPending = true;
-                    _effects.SnapshotReads.Add((to.Member, offset));
+                    follower.IsSnapshotReadPending = true;
+                    _effects.SnapshotReadRequests.Add((follower.Member, offset));
                 }
 
                 return;
             }
 
             bytes = bytes[..Math.Min(_options.SnapshotChunkBytes, bytes.Length)];
-            Send(to.Member, new SnapshotChunk(Term, snapshot.Index, snapshot.Term, offset, snapshot.Total, bytes));
-            to.SnapshotSent = offset + bytes.Length;
-            to.ChunksSent =
-                to.AsksWithOneChunk
-                || to.SnapshotSent >= snapshot.Total
-                || to.SnapshotSent - to.SnapshotOffset >= _options.SnapshotChunksUnderWay * _options.SnapshotChunkBytes;
+            Send(
+                follower.Member,
+                new SnapshotChunk(Term, snapshot.Index, snapshot.Term, offset, snapshot.TotalBytes, bytes)
+            );
+            follower.SnapshotSentOffset = offset + bytes.Length;
+            follower.IsSnapshotPaused =
+                follower.IsProbingSnapshot
+                || follower.SnapshotSentOffset >= snapshot.TotalBytes
+                || follower.SnapshotSentOffset - follower.SnapshotAckedOffset
+                    >= _options.MaxInflightSnapshotChunks * _options.SnapshotChunkBytes;
         }
     }
 
-    private void ForgetSnapshot()
+    private void CloseOutgoingSnapshot()
     {
-        _effects.SnapshotDone |= _snapshot is not null;
-        _snapshot = null;
+        _effects.ShouldCloseSnapshot |= _outgoingSnapshot is not null;
+        _outgoingSnapshot = null;
     }
 
-    private void ChunkAnswered(MemberId from, SnapshotProgress reply)
+    private void HandleSnapshotProgress(MemberId from, SnapshotProgress reply)
     {
-        if (Role != RaftRole.Leader || ProgressOf(from) is not { } progress)
+        if (Role != RaftRole.Leader || FindProgress(from) is not { } progress)
         {
             return;
         }
 
-        progress.Active = true;
+        progress.IsActive = true;
         if (
-            progress.Mode == SendMode.Snapshot
-            && _snapshot is { } snapshot
-            && reply.Index == snapshot.Index
-            && reply.NextOffset != progress.SnapshotOffset
+            progress.Mode == ReplicationMode.Snapshot
+            && _outgoingSnapshot is { } snapshot
+            && reply.LastIncludedIndex == snapshot.Index
+            && reply.NextOffset != progress.SnapshotAckedOffset
         )
         {
             // An answer that moves nothing is a second one to the same piece: answered by another piece, it would
             // double all that follow.
-            progress.SnapshotSent =
-                reply.NextOffset < progress.SnapshotOffset
+            progress.SnapshotSentOffset =
+                reply.NextOffset < progress.SnapshotAckedOffset
                     ? reply.NextOffset
-                    : Math.Max(progress.SnapshotSent, reply.NextOffset);
-            progress.SnapshotOffset = reply.NextOffset;
-            progress.AsksWithOneChunk = false;
-            progress.ChunksSent = progress.SnapshotSent >= snapshot.Total; // All under way: the acknowledgement comes after the install.
+                    : Math.Max(progress.SnapshotSentOffset, reply.NextOffset);
+            progress.SnapshotAckedOffset = reply.NextOffset;
+            progress.IsProbingSnapshot = false;
+            progress.IsSnapshotPaused = progress.SnapshotSentOffset >= snapshot.TotalBytes; // All under way: the acknowledgement comes after the install.
         }
     }
 
-    private void TakeChunk(MemberId from, SnapshotChunk chunk)
+    private void HandleSnapshotChunk(MemberId from, SnapshotChunk chunk)
     {
-        FollowLeader(from);
-        if (chunk.Index <= _delivered)
+        OnLeaderContact(from);
+        if (chunk.LastIncludedIndex <= _lastApplied)
         {
-            _matched = LogIndex.Max(_matched, LogIndex.Min(chunk.Index, CommitIndex));
-            _acknowledgeDue = true;
+            _leaderMatchIndex = LogIndex.Max(_leaderMatchIndex, LogIndex.Min(chunk.LastIncludedIndex, CommitIndex));
+            _isAckDue = true;
             return;
         }
 
         // Without room none is begun; one under way ends when its file finds none, and then makes room again.
-        if (chunk.Total < 0 || (!_hasRoom && chunk.Index != _incomingIndex) || _now < _noSnapshotBefore)
+        if (
+            chunk.TotalBytes < 0
+            || (!_hasFreeSpace && chunk.LastIncludedIndex != _incomingSnapshotIndex)
+            || _now < _snapshotRetryAt
+        )
         {
             return; // The leader asks again with each round of heartbeats, with one piece.
         }
 
-        if (chunk.Index != _incomingIndex || chunk.IndexTerm != _incomingTerm || chunk.Total != _incomingTotal)
+        if (
+            chunk.LastIncludedIndex != _incomingSnapshotIndex
+            || chunk.LastIncludedTerm != _incomingSnapshotTerm
+            || chunk.TotalBytes != _incomingSnapshotBytes
+        )
         {
-            (_incomingIndex, _incomingTerm, _incomingTotal) = (chunk.Index, chunk.IndexTerm, chunk.Total);
-            _incomingEnd = 0;
-            _takenEnd = 0;
+            (_incomingSnapshotIndex, _incomingSnapshotTerm, _incomingSnapshotBytes) = (
+                chunk.LastIncludedIndex,
+                chunk.LastIncludedTerm,
+                chunk.TotalBytes
+            );
+            _snapshotReceivedOffset = 0;
+            _snapshotWrittenOffset = 0;
         }
 
-        if (chunk.Offset == _incomingEnd && chunk.Bytes.Length > 0 && chunk.Bytes.Length <= chunk.Total - chunk.Offset)
+        if (
+            chunk.Offset == _snapshotReceivedOffset
+            && chunk.Bytes.Length > 0
+            && chunk.Bytes.Length <= chunk.TotalBytes - chunk.Offset
+        )
         {
-            _incomingEnd += chunk.Bytes.Length;
-            _effects.Parts.Add(new SnapshotPart(chunk.Index, chunk.IndexTerm, chunk.Offset, chunk.Total, chunk.Bytes));
+            _snapshotReceivedOffset += chunk.Bytes.Length;
+            _effects.ReceivedSnapshotParts.Add(
+                new SnapshotPart(
+                    chunk.LastIncludedIndex,
+                    chunk.LastIncludedTerm,
+                    chunk.Offset,
+                    chunk.TotalBytes,
+                    chunk.Bytes
+                )
+            );
         }
         else
         {
-            AnswerChunks(from); // It came before, or one before it is lost.
+            SendSnapshotProgress(from); // It came before, or one before it is lost.
         }
     }
 
-    private void AnswerChunks(MemberId leader) => Send(leader, new SnapshotProgress(Term, _incomingIndex, _takenEnd));
+    private void SendSnapshotProgress(MemberId leader) =>
+        Send(leader, new SnapshotProgress(Term, _incomingSnapshotIndex, _snapshotWrittenOffset));
 
     /// <summary>
     /// Another leader's snapshot of the same index may have other bytes: its pieces do not go with these.
     /// </summary>
-    private void ForgetIncoming()
+    private void AbortIncomingSnapshot()
     {
-        if (_incomingIndex > default(LogIndex))
+        if (_incomingSnapshotIndex > default(LogIndex))
         {
-            _effects.Parts.Add(new SnapshotPart(_incomingIndex, _incomingTerm, Offset: 0, Total: 0, default));
-            _incomingIndex = default;
+            _effects.ReceivedSnapshotParts.Add(
+                new SnapshotPart(_incomingSnapshotIndex, _incomingSnapshotTerm, Offset: 0, TotalBytes: 0, default)
+            );
+            _incomingSnapshotIndex = default;
         }
     }
 }

@@ -5,9 +5,9 @@ namespace Ordo.Raft;
 // Leadership transfer: thesis §3.10.
 public sealed partial class RaftMachine
 {
-    private MemberId _transferTo;
+    private MemberId _transferTarget;
     private Instant _transferDeadline;
-    private bool _transferSent;
+    private bool _isTimeoutNowSent;
 
     /// <summary>
     /// Hands leadership to another member, or to the one that suits best; no commands are taken meanwhile.
@@ -15,33 +15,36 @@ public sealed partial class RaftMachine
     /// <remarks>
     /// It ends without success after an election time-out. Without a target the member with the most entries is chosen.
     /// </remarks>
-    public bool Transfer(MemberId to, Instant now)
+    public bool TryTransferLeadership(MemberId to, Instant now)
     {
         _now = now;
-        var target = to.IsNone ? MostAdvanced() : to;
-        if (Role != RaftRole.Leader || target == _options.Self || _voters.PlaceOf(target) < 0)
+        var target = to.IsNone ? FindMostUpToDateVoter() : to;
+        if (Role != RaftRole.Leader || target == _options.Self || _voters.IndexOf(target) < 0)
         {
             return false;
         }
 
-        _transferTo = target;
-        _transferSent = false;
+        _transferTarget = target;
+        _isTimeoutNowSent = false;
         _transferDeadline = now + _options.ElectionTimeoutMin;
         return true;
     }
 
     /// <summary>Of equally advanced members the one heard last: a dead one may have everything as well.</summary>
-    private MemberId MostAdvanced()
+    private MemberId FindMostUpToDateVoter()
     {
-        Progress? best = null;
-        foreach (var progress in _voting)
+        FollowerProgress? best = null;
+        foreach (var progress in _voterProgress)
         {
             if (
                 progress.Member != _options.Self
                 && (
                     best is null
-                    || progress.Match > best.Match
-                    || (progress.Match == best.Match && progress.Round > best.Round)
+                    || progress.MatchIndex > best.MatchIndex
+                    || (
+                        progress.MatchIndex == best.MatchIndex
+                        && progress.AckedHeartbeatRound > best.AckedHeartbeatRound
+                    )
                 )
             )
             {
@@ -52,22 +55,22 @@ public sealed partial class RaftMachine
         return best?.Member ?? MemberId.None;
     }
 
-    private void ContinueTransfer()
+    private void ContinueLeadershipTransfer()
     {
-        if (_transferTo.IsNone || _transferSent || ProgressOf(_transferTo)?.Match != _log.Last)
+        if (_transferTarget.IsNone || _isTimeoutNowSent || FindProgress(_transferTarget)?.MatchIndex != _log.LastIndex)
         {
             return;
         }
 
-        _transferSent = true;
-        Send(_transferTo, new TimeoutNow(Term));
+        _isTimeoutNowSent = true;
+        Send(_transferTarget, new TimeoutNow(Term));
     }
 
-    private void TakeOver(MemberId from)
+    private void HandleTimeoutNow(MemberId from)
     {
-        if (Role == RaftRole.Follower && from == Leader && MayCampaign)
+        if (Role == RaftRole.Follower && from == Leader && CanCampaign)
         {
-            StartElection(transfer: true);
+            StartElection(isTransfer: true);
         }
     }
 }

@@ -22,35 +22,35 @@ public enum RaftRole
 
 /// <summary>What a Raft member knows after a restart, read from its disk.</summary>
 /// <param name="SnapshotIndex">The last entry that the snapshot covers; 0 without one.</param>
-/// <param name="Members">
+/// <param name="Membership">
 /// Who took part at the end of the snapshot; null for those of <see cref="RaftOptions.Voters"/>.
 /// </param>
-public sealed record RaftRecovery(
+public sealed record RaftRecoveredState(
     Term Term,
-    MemberId Vote,
+    MemberId VotedFor,
     LogIndex SnapshotIndex,
     Term SnapshotTerm,
-    ReadOnlyMemory<Entry> Entries,
-    LogIndex Commit,
-    Membership? Members = null
+    ReadOnlyMemory<RaftEntry> Entries,
+    LogIndex CommitIndex,
+    Membership? Membership = null
 )
 {
     /// <summary>A member that was just formed.</summary>
-    public static RaftRecovery Empty { get; } = new(default, default, default, default, default, default);
+    public static RaftRecoveredState Empty { get; } = new(default, default, default, default, default, default);
 }
 
 /// <summary>Raft as a pure machine. This file holds the state of figure 2 and the rules for all servers.</summary>
 /// <remarks>
-/// <para>It is driven by calls, never waits, and <see cref="Collect"/> gives what it wants done after a turn. Duties of
-/// the driver: (1) persist what <see cref="OrderEffects.Persist"/> holds and call <see cref="Persisted"/> once it is
-/// flushed, one batch at a time; (2) send <see cref="OrderEffects.Messages"/> at once: the machine holds back by itself
-/// what asserts something not yet flushed; (3) hand <see cref="OrderEffects.Delivered"/> to the state machine in order.
-/// A broken invariant throws <see cref="OrderInvariantException"/>, upon which the member stops.</para>
+/// <para>It is driven by calls, never waits, and <see cref="CollectEffects"/> gives what it wants done after a turn. Duties of
+/// the driver: (1) persist what <see cref="RaftEffects.BatchToPersist"/> holds and call <see cref="OnPersisted"/> once it is
+/// flushed, one batch at a time; (2) send <see cref="RaftEffects.Messages"/> at once: the machine holds back by itself
+/// what asserts something not yet flushed; (3) hand <see cref="RaftEffects.CommittedEntries"/> to the state machine in order.
+/// A broken invariant throws <see cref="RaftInvariantException"/>, upon which the member stops.</para>
 /// <para>"Paper" is Ongaro and Ousterhout, "In Search of an Understandable Consensus Algorithm", extended version,
 /// 2014; "thesis" is Ongaro, 2014.</para>
 /// <para>Persist before send: a message is created only by <see cref="Send"/>, which holds it back until the term and
 /// vote of that moment are flushed, and an acknowledgement of entries is never created before they are flushed
-/// (<see cref="RaftLog.Flushed"/>). The one exception is the paper's (thesis §10.2.1): a leader sends entries while its
+/// (<see cref="RaftLog.FlushedIndex"/>). The one exception is the paper's (thesis §10.2.1): a leader sends entries while its
 /// own flush runs, and counts itself only up to what is flushed. Delivery never passes min(commit, flushed
 /// here).</para>
 /// </remarks>
@@ -58,41 +58,41 @@ public sealed partial class RaftMachine
 {
     private readonly RaftOptions _options;
     private readonly SeededRandom _random;
-    private readonly OrderEffects _effects = new();
-    private readonly List<(MemberId To, OrderMessage Message)> _held = [];
+    private readonly RaftEffects _effects = new();
+    private readonly List<(MemberId To, ConsensusMessage Message)> _messagesAwaitingFlush = [];
     private readonly RaftLog _log;
 
     private Instant _now;
-    private MemberId _vote;
-    private LogIndex _delivered;
-    private long _hardVersion;
-    private long _hardFlushed;
-    private long _hardFlushing;
-    private long _mark;
-    private bool _persistUnderWay;
+    private MemberId _votedFor;
+    private LogIndex _lastApplied;
+    private long _hardStateVersion;
+    private long _flushedHardStateVersion;
+    private long _flushingHardStateVersion;
+    private long _lastPersistId;
+    private bool _isPersistInFlight;
     private bool _isCommitIndexDue;
-    private Instant _persistSince;
-    private bool _hasRoom = true;
+    private Instant _persistStartedAt;
+    private bool _hasFreeSpace = true;
 
-    public RaftMachine(RaftOptions options, RaftRecovery recovery, ulong seed, Instant now)
+    public RaftMachine(RaftOptions options, RaftRecoveredState recovery, ulong seed, Instant now)
     {
         _options = options;
         _random = new SeededRandom(seed);
         _now = now;
         Term = recovery.Term;
-        _vote = recovery.Vote;
+        _votedFor = recovery.VotedFor;
         _log = new RaftLog(recovery.SnapshotIndex, recovery.SnapshotTerm, recovery.Entries.Span);
-        _memberships.Add((recovery.SnapshotIndex, recovery.Members ?? new Membership(options.Voters)));
-        UseMembers();
+        _membershipHistory.Add((recovery.SnapshotIndex, recovery.Membership ?? new Membership(options.Voters)));
+        RebuildProgress();
         foreach (var entry in recovery.Entries.Span)
         {
-            Follow(entry);
+            TrackMembershipChange(entry);
         }
 
-        CommitIndex = LogIndex.Max(recovery.SnapshotIndex, LogIndex.Min(recovery.Commit, _log.Last));
-        _delivered = recovery.SnapshotIndex;
+        CommitIndex = LogIndex.Max(recovery.SnapshotIndex, LogIndex.Min(recovery.CommitIndex, _log.LastIndex));
+        _lastApplied = recovery.SnapshotIndex;
         ResetElectionTimer();
-        if (_voters.Count == 1 && HasVote)
+        if (_voters.Count == 1 && IsVoter)
         {
             _electionDeadline = now; // There is nobody to hear from first.
         }
@@ -115,13 +115,13 @@ public sealed partial class RaftMachine
     public LogIndex CommitIndex { get; private set; }
 
     /// <summary>The last entry held here, flushed or not.</summary>
-    public LogIndex LastIndex => _log.Last;
+    public LogIndex LastIndex => _log.LastIndex;
 
     /// <summary>The last entry that is flushed here.</summary>
-    public LogIndex FlushedIndex => _log.Flushed;
+    public LogIndex FlushedIndex => _log.FlushedIndex;
 
     /// <summary>The last entry that the log no longer holds in memory.</summary>
-    public LogIndex BaseIndex => _log.Base;
+    public LogIndex BaseIndex => _log.BaseIndex;
 
     /// <summary>
     /// The term of an entry, or null when it is cut off or not there. For checkers and for naming snapshots.
@@ -129,18 +129,18 @@ public sealed partial class RaftMachine
     public Term? TermAt(LogIndex index) => _log.TermAt(index);
 
     /// <summary>The entry at an index behind <see cref="BaseIndex"/>. For checkers.</summary>
-    public Entry EntryAt(LogIndex index) => _log[index];
+    public RaftEntry EntryAt(LogIndex index) => _log[index];
 
     /// <summary>When <see cref="Tick"/> wants to be called next.</summary>
-    public Instant NextTimer =>
-        _delivered < Deliverable ? _now
-        : Role == RaftRole.Leader ? LeaderTimer
+    public Instant NextTickAt =>
+        _lastApplied < MaxAppliableIndex ? _now
+        : Role == RaftRole.Leader ? NextLeaderDeadline
         : _electionDeadline;
 
     /// <summary>Whether the batch under way takes longer to be flushed than an election does.</summary>
-    private bool DiskHangs => _persistUnderWay && _now - _persistSince >= _options.ElectionTimeoutMin;
+    private bool IsDiskStalled => _isPersistInFlight && _now - _persistStartedAt >= _options.ElectionTimeoutMin;
 
-    private LogIndex Deliverable => LogIndex.Min(CommitIndex, _log.Flushed);
+    private LogIndex MaxAppliableIndex => LogIndex.Min(CommitIndex, _log.FlushedIndex);
 
     /// <summary>Lets time pass: timers that are due fire.</summary>
     public void Tick(Instant now)
@@ -157,55 +157,56 @@ public sealed partial class RaftMachine
     }
 
     /// <summary>Takes a message of another member.</summary>
-    public void Receive(MemberId from, OrderMessage message, Instant now)
+    public void Receive(MemberId from, ConsensusMessage message, Instant now)
     {
         _now = now;
-        if (message is not RaftMessage raft || from == _options.Self)
+        if (message is not RaftMessage raftMessage || from == _options.Self)
         {
             return;
         }
 
         // Asking for a pre-vote changes nobody's term, and its yes carries a term that does not exist yet.
-        switch (raft)
+        switch (raftMessage)
         {
             case PreVoteRequest request:
-                AnswerPreVote(from, request);
+                HandlePreVoteRequest(from, request);
                 return;
             case PreVoteReply { Granted: true } reply:
-                CountPreVote(from, reply);
+                HandlePreVoteReply(from, reply);
                 return;
-            case VoteRequest request when request.Term > Term && !request.Transfer && HearsLeader:
+            case VoteRequest request
+                when request.Term > Term && !request.IsLeadershipTransfer && HasRecentLeaderContact:
                 return; // Thesis §4.2.3: whoever hears a leader is not disturbed by a campaign.
         }
 
-        if (raft.Term > Term)
+        if (raftMessage.Term > Term)
         {
-            BecomeFollower(raft.Term, MemberId.None);
+            BecomeFollower(raftMessage.Term, MemberId.None);
         }
 
-        if (raft.Term < Term)
+        if (raftMessage.Term < Term)
         {
-            AnswerStale(from, raft);
+            ReplyToStaleMessage(from, raftMessage);
             return;
         }
 
-        Dispatch(from, raft);
+        Dispatch(from, raftMessage);
     }
 
     /// <summary>A connection to or from a peer is open again.</summary>
-    public void LinkUp(MemberId peer)
+    public void OnPeerConnected(MemberId peer)
     {
-        if (Role == RaftRole.Leader && ProgressOf(peer) is { } progress && peer != _options.Self)
+        if (Role == RaftRole.Leader && FindProgress(peer) is { } progress && peer != _options.Self)
         {
-            RestartSending(progress);
+            RestartReplication(progress);
         }
     }
 
     /// <summary>A peer's connection is closed: its process most likely ended.</summary>
-    public void LinkDown(MemberId peer, Instant now)
+    public void OnPeerDisconnected(MemberId peer, Instant now)
     {
         _now = now;
-        if (Role == RaftRole.Leader || peer != Leader || _options.ClosedLinkStagger <= TimeSpan.Zero)
+        if (Role == RaftRole.Leader || peer != Leader || _options.FastElectionStagger <= TimeSpan.Zero)
         {
             return;
         }
@@ -213,29 +214,31 @@ public sealed partial class RaftMachine
         // The members behind the lost leader go in turn: two that campaign at once would split the vote, and that costs
         // a whole time-out. The first one waits a little too, until the others have seen it: who still hears the leader
         // gives no pre-vote.
-        ForgetLeader();
-        (_lost, _turnsUntil) = (peer, now + _options.ElectionTimeoutMin);
+        ClearLeader();
+        (_disconnectedLeader, _staggeredElectionDeadline) = (peer, now + _options.ElectionTimeoutMin);
         _electionDeadline = Instant.Min(
             _electionDeadline,
-            now + (((8 * TurnOf(_options.Self)) + 1) * _options.ClosedLinkStagger / 8)
+            now + (((8 * GetCampaignRank(_options.Self)) + 1) * _options.FastElectionStagger / 8)
         );
     }
 
     /// <summary>The batch with this mark is flushed.</summary>
-    public void Persisted(long mark)
+    public void OnPersisted(long persistId)
     {
-        if (!_persistUnderWay || mark != _mark)
+        if (!_isPersistInFlight || persistId != _lastPersistId)
         {
-            throw new OrderInvariantException($"Batch {mark} is reported as flushed, but {_mark} is under way.");
+            throw new RaftInvariantException(
+                $"Batch {persistId} is reported as flushed, but {_lastPersistId} is under way."
+            );
         }
 
-        _persistUnderWay = false;
-        _log.Written();
-        _hardFlushed = _hardFlushing;
-        if (_hardFlushed == _hardVersion)
+        _isPersistInFlight = false;
+        _log.MarkFlushed();
+        _flushedHardStateVersion = _flushingHardStateVersion;
+        if (_flushedHardStateVersion == _hardStateVersion)
         {
-            _effects.Messages.AddRange(_held);
-            _held.Clear();
+            _effects.Messages.AddRange(_messagesAwaitingFlush);
+            _messagesAwaitingFlush.Clear();
             CountOwnVote();
         }
     }
@@ -244,12 +247,12 @@ public sealed partial class RaftMachine
     /// <remarks>
     /// Without room nothing is taken in that would have to be written, and coordination is handed over where possible.
     /// </remarks>
-    public void RoomChanged(bool hasRoom, Instant now)
+    public void OnFreeSpaceChanged(bool hasFreeSpace, Instant now)
     {
-        _hasRoom = hasRoom;
-        if (!hasRoom)
+        _hasFreeSpace = hasFreeSpace;
+        if (!hasFreeSpace)
         {
-            Transfer(MemberId.None, now);
+            TryTransferLeadership(MemberId.None, now);
         }
     }
 
@@ -257,9 +260,9 @@ public sealed partial class RaftMachine
     /// Ends the turn and gives what has to be done. With <paramref name="diskIdle"/> a batch to write may be among it.
     /// </summary>
     /// <remarks>
-    /// The driver calls <see cref="Release"/> when it has carried out the effects, before it calls anything else.
+    /// The driver calls <see cref="ClearEffects"/> when it has carried out the effects, before it calls anything else.
     /// </remarks>
-    public OrderEffects Collect(bool diskIdle)
+    public RaftEffects CollectEffects(bool diskIdle)
     {
         if (Role == RaftRole.Leader)
         {
@@ -276,75 +279,75 @@ public sealed partial class RaftMachine
             AcknowledgeEntries();
         }
 
-        Deliver();
-        if (diskIdle && !_persistUnderWay)
+        EmitCommittedEntries();
+        if (diskIdle && !_isPersistInFlight)
         {
-            TakePersist();
+            CreatePersistBatch();
         }
 
         return _effects;
     }
 
-    /// <summary>Empties the effects that <see cref="Collect"/> gave.</summary>
-    public void Release() => _effects.Clear();
+    /// <summary>Empties the effects that <see cref="CollectEffects"/> gave.</summary>
+    public void ClearEffects() => _effects.Clear();
 
     private void Dispatch(MemberId from, RaftMessage message)
     {
         switch (message)
         {
             case VoteRequest request:
-                AnswerVote(from, request);
+                HandleVoteRequest(from, request);
                 break;
             case VoteReply reply:
-                CountVote(from, reply);
+                HandleVoteReply(from, reply);
                 break;
-            case AppendRequest { Entries.Length: > 0 } when !_hasRoom:
-                FollowLeader(from);
+            case AppendRequest { Entries.Length: > 0 } when !_hasFreeSpace:
+                OnLeaderContact(from);
                 break;
             case AppendRequest request:
-                TakeEntries(from, request);
+                HandleAppendEntries(from, request);
                 break;
             case AppendAccepted reply:
-                EntriesAccepted(from, reply);
+                HandleAppendAccepted(from, reply);
                 break;
             case AppendRejected reply:
-                EntriesRejected(from, reply);
+                HandleAppendRejected(from, reply);
                 break;
-            case Heartbeat beat:
-                TakeHeartbeat(from, beat);
+            case Heartbeat heartbeat:
+                HandleHeartbeat(from, heartbeat);
                 break;
             case HeartbeatReply reply:
-                HeartbeatAnswered(from, reply);
+                HandleHeartbeatReply(from, reply);
                 break;
             case CommitNotice notice:
-                TakeCommit(from, notice);
+                HandleCommitNotice(from, notice);
                 break;
             case ReadIndexRequest request:
-                TakeReadRequest(from, request);
+                HandleReadIndexRequest(from, request);
                 break;
             case ReadIndexReply reply:
-                TakeReadReply(reply);
+                HandleReadIndexReply(reply);
                 break;
             case SnapshotChunk chunk:
-                TakeChunk(from, chunk);
+                HandleSnapshotChunk(from, chunk);
                 break;
             case SnapshotProgress progress:
-                ChunkAnswered(from, progress);
+                HandleSnapshotProgress(from, progress);
                 break;
             case TimeoutNow:
-                TakeOver(from);
+                HandleTimeoutNow(from);
                 break;
             case PreVoteReply:
                 break; // A no of the own term: the campaign ends by its timer.
             default:
-                throw new OrderInvariantException($"No rule for {message.GetType().Name}.");
+                throw new RaftInvariantException($"No rule for {message.GetType().Name}.");
         }
     }
 
     /// <summary>
     /// Somebody is behind: tell the new term, so that a leader or candidate of an old one steps down (paper §5.1).
     /// </summary>
-    private void AnswerStale(MemberId from, RaftMessage message)
+    private void ReplyToStaleMessage(MemberId from, RaftMessage message)
     {
         switch (message)
         {
@@ -352,7 +355,7 @@ public sealed partial class RaftMachine
                 Send(from, new VoteReply(Term, Granted: false));
                 break;
             case AppendRequest request:
-                Send(from, new AppendRejected(Term, request.Previous, default, default));
+                Send(from, new AppendRejected(Term, request.PrevLogIndex, default, default));
                 break;
             case Heartbeat:
                 // Its round is one of its own term: in the newer one, whose leader may be the same member, it confirms
@@ -360,27 +363,27 @@ public sealed partial class RaftMachine
                 Send(from, new HeartbeatReply(Term, Round: 0, default, default));
                 break;
             case SnapshotChunk chunk:
-                Send(from, new SnapshotProgress(Term, chunk.Index, chunk.Offset));
+                Send(from, new SnapshotProgress(Term, chunk.LastIncludedIndex, chunk.Offset));
                 break;
         }
     }
 
     /// <summary>The only way out for a message: it leaves when the term and vote of this moment are flushed.</summary>
-    private void Send(MemberId to, OrderMessage message)
+    private void Send(MemberId to, ConsensusMessage message)
     {
-        if (_hardFlushed == _hardVersion)
+        if (_flushedHardStateVersion == _hardStateVersion)
         {
             _effects.Messages.Add((to, message));
         }
         else
         {
-            _held.Add((to, message));
+            _messagesAwaitingFlush.Add((to, message));
         }
     }
 
-    private void SendToVoters(OrderMessage message)
+    private void SendToVoters(ConsensusMessage message)
     {
-        foreach (var voter in _voting)
+        foreach (var voter in _voterProgress)
         {
             if (voter.Member != _options.Self)
             {
@@ -394,40 +397,48 @@ public sealed partial class RaftMachine
 
     private void SetHardState(Term term, MemberId vote)
     {
-        if (term == Term && vote == _vote)
+        if (term == Term && vote == _votedFor)
         {
             return;
         }
 
         Term = term;
-        _vote = vote;
-        _hardVersion++;
+        _votedFor = vote;
+        _hardStateVersion++;
     }
 
-    private void TakePersist()
+    private void CreatePersistBatch()
     {
-        if (_hardVersion == _hardFlushed && !_log.HasUnwritten && !_isCommitIndexDue)
+        if (_hardStateVersion == _flushedHardStateVersion && !_log.HasUnwrittenEntries && !_isCommitIndexDue)
         {
             return;
         }
 
         _isCommitIndexDue = false;
-        var previous = _log.WrittenUpTo;
+        var previous = _log.WrittenIndex;
         var previousTerm = _log.TermAt(previous)
-            ?? throw new OrderInvariantException($"No entry {previous} to write behind.");
-        var entries = _log.TakeUnwritten(_options.MaxPersistBytes);
-        _hardFlushing = _hardVersion;
-        _persistUnderWay = true;
-        _persistSince = _now;
-        _effects.Persist = new PersistBatch(++_mark, Term, _vote, previous, previousTerm, entries, CommitIndex);
+            ?? throw new RaftInvariantException($"No entry {previous} to write behind.");
+        var entries = _log.TakeUnwrittenEntries(_options.MaxPersistBytes);
+        _flushingHardStateVersion = _hardStateVersion;
+        _isPersistInFlight = true;
+        _persistStartedAt = _now;
+        _effects.BatchToPersist = new PersistBatch(
+            ++_lastPersistId,
+            Term,
+            _votedFor,
+            previous,
+            previousTerm,
+            entries,
+            CommitIndex
+        );
     }
 
     private void AdvanceCommit(LogIndex index)
     {
-        if (index > _log.Last)
+        if (index > _log.LastIndex)
         {
-            throw new OrderInvariantException(
-                $"Index {index} is committed and was acknowledged here, but the log ends at {_log.Last}: this disk has lost it. "
+            throw new RaftInvariantException(
+                $"Index {index} is committed and was acknowledged here, but the log ends at {_log.LastIndex}: this disk has lost it. "
                     + "Keep this member stopped and its directory aside; the others go on without it (docs/GUARANTEES.md)."
             );
         }
@@ -438,18 +449,18 @@ public sealed partial class RaftMachine
     /// <summary>
     /// After a restart a whole log may be due: it is delivered in parts, so that heartbeats and votes do not wait.
     /// </summary>
-    private void Deliver()
+    private void EmitCommittedEntries()
     {
-        var upTo = LogIndex.Min(Deliverable, _delivered + _options.MaxDeliveredEntries);
-        while (_delivered < upTo)
+        var upTo = LogIndex.Min(MaxAppliableIndex, _lastApplied + _options.MaxAppliedEntriesPerStep);
+        while (_lastApplied < upTo)
         {
-            _delivered += 1;
-            _effects.Delivered.Add(_log[_delivered]);
+            _lastApplied += 1;
+            _effects.CommittedEntries.Add(_log[_lastApplied]);
         }
 
-        if (_incomingIndex <= _delivered)
+        if (_incomingSnapshotIndex <= _lastApplied)
         {
-            ForgetIncoming(); // The log has brought what it would.
+            AbortIncomingSnapshot(); // The log has brought what it would.
         }
     }
 }

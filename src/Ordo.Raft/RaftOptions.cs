@@ -29,7 +29,7 @@ public sealed record RaftOptions
     /// <remarks>The next member in the list campaigns almost at once (an eighth of this) instead of waiting for its
     /// time-out, and each further one this much later; when everybody had a turn it goes on so for the shortest
     /// election time-out. Default 30 ms: an election with its flushes.</remarks>
-    public TimeSpan ClosedLinkStagger { get; init; } = TimeSpan.FromMilliseconds(30);
+    public TimeSpan FastElectionStagger { get; init; } = TimeSpan.FromMilliseconds(30);
 
     /// <summary>
     /// Ask before raising the term (thesis §9.6), so that who was cut off or removed deposes no working leader.
@@ -42,7 +42,7 @@ public sealed record RaftOptions
     /// <summary>
     /// Answer a failed consistency check with the conflicting term, so that the leader skips it at once (paper §5.3).
     /// </summary>
-    public bool ConflictHints { get; init; } = true;
+    public bool UseConflictHints { get; init; } = true;
 
     /// <summary>
     /// A follower may come back without what it acknowledged: the leader then sends it everything anew. Default off.
@@ -50,7 +50,7 @@ public sealed record RaftOptions
     /// <remarks>
     /// Only for members without a disk: one that forgets may bring a leader to power that lacks committed entries.
     /// </remarks>
-    public bool FollowersForget { get; init; }
+    public bool AllowFollowerLogLoss { get; init; }
 
     /// <summary>
     /// A new leader that knows its whole log to be committed appends no no-op entry. Default off.
@@ -85,10 +85,10 @@ public sealed record RaftOptions
     /// <summary>
     /// The most entries delivered in one turn. Default 4096: some milliseconds of work for the state.
     /// </summary>
-    public int MaxDeliveredEntries { get; init; } = 4096;
+    public int MaxAppliedEntriesPerStep { get; init; } = 4096;
 
     /// <summary>How long no snapshot is taken from a leader after one found no room on the disk. Default 5 s.</summary>
-    public TimeSpan SnapshotRetryAfter { get; init; } = TimeSpan.FromSeconds(5);
+    public TimeSpan SnapshotRetryDelay { get; init; } = TimeSpan.FromSeconds(5);
 
     /// <summary>The size of one piece of a snapshot on the wire. Default 64 KiB, at most 1 MiB.</summary>
     public int SnapshotChunkBytes { get; init; } = 64 * 1024;
@@ -96,10 +96,10 @@ public sealed record RaftOptions
     /// <summary>
     /// How much log stays for a follower that gets or installs a snapshot. Default 1 GiB: many seconds of full load.
     /// </summary>
-    public long MaxKeptForSnapshot { get; init; } = 1024L * 1024 * 1024;
+    public long MaxLogBytesDuringSnapshotTransfer { get; init; } = 1024L * 1024 * 1024;
 
     /// <summary>
     /// The most pieces of it under way to one follower, so that there is always one to take in. Default 32.
     /// </summary>
-    public int SnapshotChunksUnderWay { get; init; } = 32;
+    public int MaxInflightSnapshotChunks { get; init; } = 32;
 }

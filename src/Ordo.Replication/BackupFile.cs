@@ -9,76 +9,76 @@ namespace Ordo.Replication;
 /// </summary>
 public static class BackupFile
 {
-    private const int HeadBytes = 8 + 16;
+    private const int HeaderBytes = 8 + 16;
     private const int ChecksumBytes = sizeof(uint);
-    private const int PartBytes = 1024 * 1024;
+    private const int ChunkBytes = 1024 * 1024;
 
-    private static ReadOnlySpan<byte> Mark => "ORDOBAK1"u8;
+    private static ReadOnlySpan<byte> Magic => "ORDOBAK1"u8;
 
     /// <summary>Hands a backup out in pieces, which are valid only during the call.</summary>
-    public static void Write(Guid cluster, StateImage image, Action<ReadOnlySpan<byte>> sink)
+    public static void Write(Guid clusterId, StateSnapshot snapshot, Action<ReadOnlySpan<byte>> sink)
     {
         var checksum = 0u;
-        Span<byte> head = stackalloc byte[HeadBytes];
-        Mark.CopyTo(head);
-        cluster.TryWriteBytes(head[Mark.Length..], bigEndian: true, out _);
-        Put(head);
-        image.Write(Put);
-        Span<byte> end = stackalloc byte[ChecksumBytes];
-        BinaryPrimitives.WriteUInt32LittleEndian(end, checksum);
-        sink(end);
+        Span<byte> header = stackalloc byte[HeaderBytes];
+        Magic.CopyTo(header);
+        clusterId.TryWriteBytes(header[Magic.Length..], bigEndian: true, out _);
+        WriteChunk(header);
+        snapshot.Write(WriteChunk);
+        Span<byte> trailer = stackalloc byte[ChecksumBytes];
+        BinaryPrimitives.WriteUInt32LittleEndian(trailer, checksum);
+        sink(trailer);
 
-        void Put(ReadOnlySpan<byte> bytes)
+        void WriteChunk(ReadOnlySpan<byte> bytes)
         {
-            checksum = Crc32C.Of(bytes, checksum);
+            checksum = Crc32C.Compute(bytes, checksum);
             sink(bytes);
         }
     }
 
     /// <summary>Reads a backup from the beginning to its end.</summary>
     /// <exception cref="InvalidDataException">It is none, or not whole.</exception>
-    public static (Guid Cluster, OrdoState State) Read(Stream file)
+    public static (Guid ClusterId, OrdoState State) Read(Stream file)
     {
-        var cluster = Check(file);
-        var state = new StateLoader();
-        file.Position = HeadBytes;
-        foreach (var part in Parts(file, file.Length - HeadBytes - ChecksumBytes))
+        var clusterId = Verify(file);
+        var loader = new StateSnapshotLoader();
+        file.Position = HeaderBytes;
+        foreach (var chunk in ReadChunks(file, file.Length - HeaderBytes - ChecksumBytes))
         {
-            state.Feed(part.Span);
+            loader.Append(chunk.Span);
         }
 
-        return (cluster, state.Finish());
+        return (clusterId, loader.Finish());
     }
 
     /// <summary>Compares a backup with its checksum, and gives the id of its cluster.</summary>
     /// <exception cref="InvalidDataException">It is none, or not whole.</exception>
-    public static Guid Check(Stream file)
+    public static Guid Verify(Stream file)
     {
-        Span<byte> head = stackalloc byte[HeadBytes];
+        Span<byte> header = stackalloc byte[HeaderBytes];
         file.Position = 0;
-        if (file.ReadAtLeast(head, HeadBytes, throwOnEndOfStream: false) < HeadBytes || !head.StartsWith(Mark))
+        if (file.ReadAtLeast(header, HeaderBytes, throwOnEndOfStream: false) < HeaderBytes || !header.StartsWith(Magic))
         {
             throw new InvalidDataException("This is no backup of an Ordo cluster.");
         }
 
-        var checksum = Crc32C.Of(head);
-        foreach (var part in Parts(file, file.Length - HeadBytes - ChecksumBytes))
+        var checksum = Crc32C.Compute(header);
+        foreach (var chunk in ReadChunks(file, file.Length - HeaderBytes - ChecksumBytes))
         {
-            checksum = Crc32C.Of(part.Span, checksum);
+            checksum = Crc32C.Compute(chunk.Span, checksum);
         }
 
-        Span<byte> end = stackalloc byte[ChecksumBytes];
+        Span<byte> trailer = stackalloc byte[ChecksumBytes];
         return
-            file.ReadAtLeast(end, ChecksumBytes, throwOnEndOfStream: false) == ChecksumBytes
-            && BinaryPrimitives.ReadUInt32LittleEndian(end) == checksum
-            ? new Guid(head[Mark.Length..], bigEndian: true)
+            file.ReadAtLeast(trailer, ChecksumBytes, throwOnEndOfStream: false) == ChecksumBytes
+            && BinaryPrimitives.ReadUInt32LittleEndian(trailer) == checksum
+            ? new Guid(header[Magic.Length..], bigEndian: true)
             : throw new InvalidDataException("The backup is cut off or damaged. Take another one.");
     }
 
-    private static IEnumerable<ReadOnlyMemory<byte>> Parts(Stream file, long length)
+    private static IEnumerable<ReadOnlyMemory<byte>> ReadChunks(Stream file, long length)
     {
-        var buffer = new byte[PartBytes];
-        while (length > 0 && file.Read(buffer, 0, (int)Math.Min(PartBytes, length)) is > 0 and var count)
+        var buffer = new byte[ChunkBytes];
+        while (length > 0 && file.Read(buffer, 0, (int)Math.Min(ChunkBytes, length)) is > 0 and var count)
         {
             length -= count;
             yield return buffer.AsMemory(0, count);

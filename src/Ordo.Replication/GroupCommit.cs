@@ -12,118 +12,120 @@ namespace Ordo.Replication;
 /// with groups that come back whole.</remarks>
 internal sealed class GroupCommit
 {
-    private const int FewCallers = 8; // With fewer a flush is cheap for each of them, and the next caller's latency counts.
-    public static readonly TimeSpan MaxHold = TimeSpan.FromMilliseconds(4); // Flights over longer distances fill the log without waiting.
-    private static readonly TimeSpan ShortestPause = TimeSpan.FromMilliseconds(8); // To count callers near by: several of their rounds.
-    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(1);
-    private const int WholeGroups = 16; // So many in a row show that it is the same callers who come round.
+    private const int MinCallersToBatch = 8; // With fewer a flush is cheap for each of them, and the next caller's latency counts.
+    public static readonly TimeSpan MaxDelay = TimeSpan.FromMilliseconds(4); // Flights over longer distances fill the log without waiting.
+    private static readonly TimeSpan MinBackoff = TimeSpan.FromMilliseconds(8); // To count callers near by: several of their rounds.
+    private static readonly TimeSpan MaxBackoff = TimeSpan.FromSeconds(1);
+    private const int FullBatchesToReduceBackoff = 16; // So many in a row show that it is the same callers who come round.
 
-    private TimeSpan _pause = ShortestPause;
-    private Instant _pausesUntil = Instant.Forever;
-    private bool _pauses;
-    private long _most;
-    private long _learned;
-    private long _crowd;
-    private int _wholeInARow;
-    private Instant _heldSince = Instant.Forever;
-    private bool _flies;
+    private TimeSpan _backoff = MinBackoff;
+    private Instant _backoffUntil = Instant.DistantFuture;
+    private bool _isBackingOff;
+    private long _peakCommands;
+    private long _estimatedCallers;
+    private long _targetBatchSize;
+    private int _consecutiveFullBatches;
+    private Instant _waitingSince = Instant.DistantFuture;
+    private bool _isBatchInFlight;
     private Instant _sentAt;
-    private Instant _landedAt = Instant.Never;
-    private TimeSpan _flight = MaxHold;
+    private Instant _committedAt = Instant.DistantPast;
+    private TimeSpan _commitLatency = MaxDelay;
 
     /// <summary>Starts with looking how many callers there are.</summary>
-    public GroupCommit(Instant now) => Pause(now, ShortestPause);
+    public GroupCommit(Instant now) => StartBackoff(now, MinBackoff);
 
     /// <summary>
-    /// When to ask again although nothing has happened; <see cref="Instant.Forever"/> while nobody is held.
+    /// When to ask again although nothing has happened; <see cref="Instant.DistantFuture"/> while nobody is held.
     /// </summary>
-    public Instant Until { get; private set; } = Instant.Forever;
+    public Instant Deadline { get; private set; } = Instant.DistantFuture;
 
     /// <summary>Whether the commands that wait go on waiting. When not, they all go to the log in this turn.</summary>
-    public bool Holds(Instant now, long underWay, long waiting)
+    public bool ShouldWait(Instant now, long inFlight, long waiting)
     {
-        Land(now, underWay);
-        Count(now, underWay + waiting);
-        if (waiting == 0 || _pauses)
+        TrackCommit(now, inFlight);
+        TrackConcurrency(now, inFlight + waiting);
+        if (waiting == 0 || _isBackingOff)
         {
-            return waiting > 0 && LetGo(now, underWay);
+            return waiting > 0 && ReleaseBatch(now, inFlight);
         }
 
-        if (underWay == 0 && waiting * 8 >= _crowd * 7)
+        if (inFlight == 0 && waiting * 8 >= _targetBatchSize * 7)
         {
-            Praise(whole: _most <= _crowd);
-            return LetGo(now, underWay);
+            OnBatchFilled(isFull: _peakCommands <= _targetBatchSize);
+            return ReleaseBatch(now, inFlight);
         }
 
-        _heldSince = Instant.Min(_heldSince, now);
-        Until = _heldSince + MaxHold;
-        if (underWay == 0)
+        _waitingSince = Instant.Min(_waitingSince, now);
+        Deadline = _waitingSince + MaxDelay;
+        if (inFlight == 0)
         {
-            Until = Instant.Min(Until, Instant.Max(_landedAt, _heldSince) + (2 * _flight)); // The last group has landed: twice its flight.
+            Deadline = Instant.Min(Deadline, Instant.Max(_committedAt, _waitingSince) + (2 * _commitLatency)); // The last group has landed: twice its flight.
         }
 
-        if (now < Until && _most <= 2 * _learned)
+        if (now < Deadline && _peakCommands <= 2 * _estimatedCallers)
         {
             return true;
         }
 
-        _wholeInARow = 0;
-        Pause(now, _pause);
-        _pause = 2 * _pause < LongestPause ? 2 * _pause : LongestPause;
-        return LetGo(now, underWay);
+        _consecutiveFullBatches = 0;
+        StartBackoff(now, _backoff);
+        _backoff = 2 * _backoff < MaxBackoff ? 2 * _backoff : MaxBackoff;
+        return ReleaseBatch(now, inFlight);
     }
 
     /// <summary>A group came back; the next one may be as large as this one became.</summary>
-    private void Praise(bool whole)
+    private void OnBatchFilled(bool isFull)
     {
-        (_crowd, _most) = (_most, 0);
-        _wholeInARow = whole ? _wholeInARow + 1 : 0;
-        if (_wholeInARow == WholeGroups)
+        (_targetBatchSize, _peakCommands) = (_peakCommands, 0);
+        _consecutiveFullBatches = isFull ? _consecutiveFullBatches + 1 : 0;
+        if (_consecutiveFullBatches == FullBatchesToReduceBackoff)
         {
-            _wholeInARow = 0;
-            _pause = _pause / 2 > ShortestPause ? _pause / 2 : ShortestPause;
+            _consecutiveFullBatches = 0;
+            _backoff = _backoff / 2 > MinBackoff ? _backoff / 2 : MinBackoff;
         }
     }
 
     /// <summary>Notes when the last group has landed, and how long it was under way if it was alone.</summary>
-    private void Land(Instant now, long underWay)
+    private void TrackCommit(Instant now, long inFlight)
     {
-        if (_flies && underWay == 0)
+        if (_isBatchInFlight && inFlight == 0)
         {
-            _flies = false;
-            _landedAt = now;
-            _flight = _sentAt == Instant.Never ? _flight : now - _sentAt;
+            _isBatchInFlight = false;
+            _committedAt = now;
+            _commitLatency = _sentAt == Instant.DistantPast ? _commitLatency : now - _sentAt;
         }
     }
 
     /// <summary>
     /// Notes the most commands at a time, since the last group left or late in a pause, which ends when they are many.
     /// </summary>
-    private void Count(Instant now, long commands)
+    private void TrackConcurrency(Instant now, long commands)
     {
-        _most = _pauses && now < _pausesUntil + -ShortestPause ? commands : Math.Max(_most, commands);
-        if (!_pauses || now < _pausesUntil)
+        _peakCommands =
+            _isBackingOff && now < _backoffUntil + -MinBackoff ? commands : Math.Max(_peakCommands, commands);
+        if (!_isBackingOff || now < _backoffUntil)
         {
             return;
         }
 
-        if (_most < FewCallers)
+        if (_peakCommands < MinCallersToBatch)
         {
-            Pause(now, ShortestPause);
+            StartBackoff(now, MinBackoff);
             return;
         }
 
-        (_pauses, _learned, _crowd, _most) = (false, _most, _most, 0);
+        (_isBackingOff, _estimatedCallers, _targetBatchSize, _peakCommands) = (false, _peakCommands, _peakCommands, 0);
     }
 
-    private void Pause(Instant now, TimeSpan span) => (_pauses, _pausesUntil, _most) = (true, now + span, 0);
+    private void StartBackoff(Instant now, TimeSpan duration) =>
+        (_isBackingOff, _backoffUntil, _peakCommands) = (true, now + duration, 0);
 
-    private bool LetGo(Instant now, long underWay)
+    private bool ReleaseBatch(Instant now, long inFlight)
     {
-        _flies = true;
-        _sentAt = underWay == 0 ? now : Instant.Never;
-        _heldSince = Instant.Forever;
-        Until = Instant.Forever;
+        _isBatchInFlight = true;
+        _sentAt = inFlight == 0 ? now : Instant.DistantPast;
+        _waitingSince = Instant.DistantFuture;
+        Deadline = Instant.DistantFuture;
         return false;
     }
 }

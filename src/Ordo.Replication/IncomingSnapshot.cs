@@ -9,24 +9,24 @@ namespace Ordo.Replication;
 /// </summary>
 internal sealed class IncomingSnapshot(SnapshotWriter writer) : IDisposable
 {
-    private readonly StateLoader _state = new();
+    private readonly StateSnapshotLoader _loader = new();
 
     public ulong Index => writer.Index;
 
     /// <summary>Where the next part begins.</summary>
-    public long End => writer.Length;
+    public long NextOffset => writer.Length;
 
     /// <summary>The state, with the last part: then it is durable.</summary>
-    public OrdoState? Take(SnapshotPart part)
+    public OrdoState? WritePart(SnapshotPart part)
     {
         writer.Write(part.Bytes.Span);
-        _state.Feed(part.Bytes.Span);
+        _loader.Append(part.Bytes.Span);
         if (!part.IsLast)
         {
             return null;
         }
 
-        var state = _state.Finish(); // One that cannot be read never becomes the newest snapshot.
+        var state = _loader.Finish(); // One that cannot be read never becomes the newest snapshot.
         writer.Commit();
         return state;
     }

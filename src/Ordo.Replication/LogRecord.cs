@@ -8,7 +8,7 @@ namespace Ordo.Replication;
 /// One record of the write-ahead log: what the order persists, the member's boot number (PROMISES 12) and its notes.
 /// </summary>
 /// <remarks>All but the entries is so repeated at the head of every segment (PROMISES 8).</remarks>
-public sealed record LogRecord(PersistBatch Batch, ulong Boot, MemberNotes Notes)
+public sealed record LogRecord(PersistBatch Batch, ulong Incarnation, MemberMetadata Metadata)
 {
     /// <summary>
     /// The same term, vote, boot number and notes behind its last entry: what another segment may begin with.
@@ -20,8 +20,8 @@ public sealed record LogRecord(PersistBatch Batch, ulong Boot, MemberNotes Notes
             {
                 Batch = Batch with
                 {
-                    Previous = Batch.Previous + Batch.Entries.Length,
-                    PreviousTerm = Batch.Entries.Span[^1].Term,
+                    PrevLogIndex = Batch.PrevLogIndex + Batch.Entries.Length,
+                    PrevLogTerm = Batch.Entries.Span[^1].Term,
                     Entries = default,
                 },
             };
@@ -29,17 +29,17 @@ public sealed record LogRecord(PersistBatch Batch, ulong Boot, MemberNotes Notes
     /// <summary>Appends the record to a writer (docs/FORMATS.md, "Log record").</summary>
     public void Write(ByteWriter writer)
     {
-        writer.Signed(Batch.Term.Value);
-        writer.Byte((byte)Batch.Vote.Value);
-        writer.Var(Boot);
-        writer.Signed(Batch.Previous.Value);
-        writer.Signed(Batch.PreviousTerm.Value);
+        writer.WriteVarInt64(Batch.Term.Value);
+        writer.WriteByte((byte)Batch.VotedFor.Value);
+        writer.WriteVarUInt64(Incarnation);
+        writer.WriteVarInt64(Batch.PrevLogIndex.Value);
+        writer.WriteVarInt64(Batch.PrevLogTerm.Value);
         EntryCodec.Write(writer, Batch.Entries.Span);
-        Notes.Write(writer);
-        writer.Signed(Batch.Commit.Value);
-        if (Batch.Vote.Life > 0)
+        Metadata.Write(writer);
+        writer.WriteVarInt64(Batch.CommitIndex.Value);
+        if (Batch.VotedFor.Generation > 0)
         {
-            writer.Var((ulong)Batch.Vote.Life);
+            writer.WriteVarUInt64((ulong)Batch.VotedFor.Generation);
         }
     }
 
@@ -48,16 +48,22 @@ public sealed record LogRecord(PersistBatch Batch, ulong Boot, MemberNotes Notes
     {
         var reader = new ByteReader(bytes.Span);
         var term = EntryCodec.ReadTerm(ref reader);
-        var vote = new MemberId(reader.Byte());
-        var boot = reader.Var();
-        var previous = EntryCodec.ReadIndex(ref reader);
-        var previousTerm = EntryCodec.ReadTerm(ref reader);
-        var entries = EntryCodec.Read(ref reader, bytes, previous);
-        var notes = reader.IsComplete ? MemberNotes.None : MemberNotes.Read(ref reader); // Records of earlier versions end here.
-        var commit = reader.IsComplete ? default : EntryCodec.ReadIndex(ref reader);
-        vote = reader.IsComplete ? vote : new MemberId(vote.Value, reader.Count(Incarnation.MaxLife));
-        return reader.IsComplete
-            ? new LogRecord(new PersistBatch(Mark: 0, term, vote, previous, previousTerm, entries, commit), boot, notes)
+        var vote = new MemberId(reader.ReadByte());
+        var incarnation = reader.ReadVarUInt64();
+        var prevLogIndex = EntryCodec.ReadIndex(ref reader);
+        var prevLogTerm = EntryCodec.ReadTerm(ref reader);
+        var entries = EntryCodec.Read(ref reader, bytes, prevLogIndex);
+        var metadata = reader.IsFullyConsumed ? MemberMetadata.Empty : MemberMetadata.Read(ref reader); // Records of earlier versions end here.
+        var commitIndex = reader.IsFullyConsumed ? default : EntryCodec.ReadIndex(ref reader);
+        vote = reader.IsFullyConsumed
+            ? vote
+            : new MemberId(vote.Value, reader.ReadBoundedInt32(IncarnationRecord.MaxGeneration));
+        return reader.IsFullyConsumed
+            ? new LogRecord(
+                new PersistBatch(PersistId: 0, term, vote, prevLogIndex, prevLogTerm, entries, commitIndex),
+                incarnation,
+                metadata
+            )
             : null;
     }
 }

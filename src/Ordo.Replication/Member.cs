@@ -6,353 +6,362 @@ using Ordo.StateMachine;
 namespace Ordo.Replication;
 
 /// <summary>
-/// One member of a cluster, as a machine: <see cref="Turn"/> with <see cref="EndTurn"/> is its whole behaviour.
+/// One member of a cluster, as a machine: <see cref="Step"/> with <see cref="EndStep"/> is its whole behaviour.
 /// </summary>
 /// <remarks>The shell around it (<c>Hosting.MemberHost</c>, in tests the simulator's world) only moves bytes and time,
-/// and stops the member when one of the two throws. It submits commands to a <see cref="Broadcast"/> and applies to its
+/// and stops the member when one of the two throws. It submits commands to a <see cref="ReplicatedLog"/> and applies to its
 /// state what comes out. PROMISES 5, 6 and 13 are kept here.</remarks>
 public sealed class Member
 {
-    private static readonly TimeSpan ReadsAgainAfter = TimeSpan.FromSeconds(2); // What an idle member hardly notices.
+    private static readonly TimeSpan ScrubInterval = TimeSpan.FromSeconds(2); // What an idle member hardly notices.
 
-    private const string NotAnAdmin = "The request no longer has the admin permission. Nothing was changed.";
+    private const string NotAdminMessage = "The request no longer has the admin permission. Nothing was changed.";
 
     private readonly MemberOptions _options;
-    private readonly Broadcast _order;
-    private readonly StateComparison _comparison;
-    private readonly Reconfiguration _members;
-    private readonly QuotaProposer _quotas;
-    private readonly bool _isCarried;
+    private readonly ReplicatedLog _log;
+    private readonly StateHashChecker _hashChecker;
+    private readonly MembershipManager _membership;
+    private readonly QuotaProposer _quotaProposer;
+    private readonly bool _hasExternalBackend;
     private readonly MemberEffects _effects = new();
-    private readonly SortedDictionary<MemberId, (MemberStatus Status, Instant At)> _others = new(
+    private readonly SortedDictionary<MemberId, (MemberStatus Status, Instant ReceivedAt)> _peerStatuses = new(
         Comparer<MemberId>.Create((a, b) => a.Value.CompareTo(b.Value))
     );
 
-    private OrderEffects? _collected;
-    private TurnTime _time;
+    private RaftEffects? _raftEffects;
+    private StepTime _time;
     private Term _appliedTerm;
     private long _bytesSinceSnapshot;
-    private int _raisedTo;
-    private bool _snapshotUnderWay;
-    private LogIndex? _damagedUpTo; // What is damaged on the disk holds no entry behind this one.
-    private int _snapshotLevel; // The feature level that the newest snapshot, or the one under way, has.
-    private long _idsGiven;
-    private long _messagesPublished;
-    private long _leaders;
-    private Instant _statusDue;
-    private Instant _readsAgainDue;
+    private int _proposedFeatureLevel;
+    private bool _isSavingSnapshot;
+    private LogIndex? _corruptUpTo; // What is damaged on the disk holds no entry behind this one.
+    private int _snapshotFeatureLevel; // The feature level that the newest snapshot, or the one under way, has.
+    private long _issuedIdCount;
+    private long _publishedMessageCount;
+    private long _leaderChanges;
+    private Instant _nextStatusAt;
+    private Instant _nextScrubAt;
 
     /// <summary>
     /// Starts from what the disk holds. The first turn persists the new boot number before any command can leave.
     /// </summary>
-    public Member(MemberOptions options, Recovered recovered, ulong seed, TurnTime start)
+    public Member(MemberOptions options, RecoveredState recovered, ulong seed, StepTime start)
     {
         _options = options;
         _time = start;
-        Notes = recovered.Notes;
-        _members = new Reconfiguration(options.Raft.Self, RosterOf(recovered.State), options.IsSecure);
-        _quotas = new QuotaProposer(options.Capacity);
-        _isCarried = Roster.IsCarried;
-        _comparison = new StateComparison { Members = Compared };
-        Boot = recovered.Start.Boot;
-        FlushedRecord = recovered.Start.Record;
+        Metadata = recovered.Metadata;
+        _membership = new MembershipManager(options.Raft.Self, GetConfiguration(recovered.State), options.IsSecure);
+        _quotaProposer = new QuotaProposer(options.Capacity);
+        _hasExternalBackend = Configuration.HasExternalBackend;
+        _hashChecker = new StateHashChecker { MemberCount = ComparedMemberCount };
+        Incarnation = recovered.IncarnationRecord.Incarnation;
+        FlushedRecord = recovered.IncarnationRecord.RecordNumber;
         State = recovered.State;
-        _snapshotLevel = State.Level.Now;
-        options = _isCarried
+        _snapshotFeatureLevel = State.Level.Current;
+        options = _hasExternalBackend
             ? options with
             {
-                Raft = options.Raft with { MaxDeliveredEntries = int.MaxValue },
+                Raft = options.Raft with { MaxAppliedEntriesPerStep = int.MaxValue },
             }
             : options; // It applies all it accepts.
-        _order = new Broadcast(
+        _log = new ReplicatedLog(
             options,
             recovered with
             {
-                Order = recovered.Order with { Members = Roster.Membership },
+                RaftState = recovered.RaftState with { Membership = Configuration.Membership },
             },
             seed,
             start
         );
-        AppliedIndex = recovered.Order.SnapshotIndex;
-        _appliedTerm = recovered.Order.SnapshotTerm;
-        _statusDue = Now;
+        AppliedIndex = recovered.RaftState.SnapshotIndex;
+        _appliedTerm = recovered.RaftState.SnapshotTerm;
+        _nextStatusAt = Now;
     }
 
     /// <summary>The boot number of this start (PROMISES 12).</summary>
-    public ulong Boot { get; }
+    public ulong Incarnation { get; }
 
     /// <summary>How many inputs of the newest turn were taken: all of them, unless it threw.</summary>
-    public int InputsTaken { get; private set; }
+    public int ProcessedInputCount { get; private set; }
 
     /// <summary>What the next record of the log says beside the order's own.</summary>
-    public MemberNotes Notes { get; private set; }
+    public MemberMetadata Metadata { get; private set; }
 
     public ulong FlushedRecord { get; private set; }
     public LogIndex AppliedIndex { get; private set; }
 
     /// <summary>Who belongs to the cluster, as far as ordered and applied here.</summary>
-    public Roster Roster => _members.Roster;
+    public ClusterConfiguration Configuration => _membership.Configuration;
 
-    /// <summary>What is ordered. Only the thread that calls <see cref="Turn"/> may touch it.</summary>
+    /// <summary>What is ordered. Only the thread that calls <see cref="Step"/> may touch it.</summary>
     public OrdoState State { get; private set; }
 
     /// <summary>For checkers; nobody else drives it.</summary>
-    public RaftMachine Order => _order.Raft;
+    public RaftMachine Raft => _log.Raft;
 
-    public OrderRole Role => _order.Role;
+    public ConsensusRole Role => _log.Role;
 
     /// <summary>Takes everything that happened since the last turn, and gives what is to be written and sent.</summary>
-    public MemberEffects Turn(TurnTime time, ReadOnlySpan<MemberInput> inputs)
+    public MemberEffects Step(StepTime time, ReadOnlySpan<MemberInput> inputs)
     {
-        if (_collected is not null)
+        if (_raftEffects is not null)
         {
             throw new MemberInvariantException("A turn began before the one before it had ended.");
         }
 
-        if (_isCarried)
+        if (_hasExternalBackend)
         {
-            Order.Compact(AppliedIndex, keep: 0, keepBytes: 0); // It sends entries to nobody, and the collector would carry them along.
+            Raft.Compact(AppliedIndex, retainEntries: 0, retainBytes: 0); // It sends entries to nobody, and the collector would carry them along.
         }
 
         _effects.Clear();
-        InputsTaken = 0;
+        ProcessedInputCount = 0;
         _time = time;
-        _order.Begin(time);
+        _log.BeginStep(time);
         ProposeQuotas(); // Before the inputs, so that the quotas already apply to the first client command.
         foreach (var input in inputs)
         {
-            Take(input);
-            InputsTaken++;
+            HandleInput(input);
+            ProcessedInputCount++;
         }
 
-        _order.Send(State, _effects);
-        if (_leaders != _order.Leaders)
+        _log.DispatchPending(State, _effects);
+        if (_leaderChanges != _log.LeaderChanges)
         {
-            _leaders = _order.Leaders;
-            _members.LeaderChanged(_effects);
+            _leaderChanges = _log.LeaderChanges;
+            _membership.OnLeaderChanged(_effects);
         }
 
-        TellStatus();
-        var notes = Notes;
-        _collected = _order.Collect(_effects, ref notes);
-        Notes = notes;
+        SendStatusToPeers();
+        var metadata = Metadata;
+        _raftEffects = _log.CollectEffects(_effects, ref metadata);
+        Metadata = metadata;
         return _effects;
     }
 
     /// <summary>
     /// Applies what was delivered while other members and the disk are at work, and adds to the effects whom to answer.
     /// </summary>
-    public void EndTurn()
+    public void EndStep()
     {
-        CarryOut(_collected ?? throw new MemberInvariantException("A turn ended that had not begun."));
-        _collected = null;
-        _raisedTo = _order.DiskHangs ? 0 : _raisedTo; // It is given up with all other commands.
-        var next = _order.End(_effects);
-        _statusDue = _order.HasNews ? Now : _statusDue;
-        _effects.NextTurn = Instant.Min(next, _statusDue);
+        ProcessRaftEffects(_raftEffects ?? throw new MemberInvariantException("A turn ended that had not begun."));
+        _raftEffects = null;
+        _proposedFeatureLevel = _log.IsDiskStalled ? 0 : _proposedFeatureLevel; // It is given up with all other commands.
+        var next = _log.EndStep(_effects);
+        _nextStatusAt = _log.HasStatusUpdate ? Now : _nextStatusAt;
+        _effects.NextStepAt = Instant.Min(next, _nextStatusAt);
     }
 
-    /// <inheritdoc cref="Broadcast.IsIdle"/>
-    public bool IsIdle => _order.IsIdle;
+    /// <inheritdoc cref="ReplicatedLog.IsIdle"/>
+    public bool IsIdle => _log.IsIdle;
 
-    /// <inheritdoc cref="Broadcast.IsCutOff"/>
-    public bool IsCutOff => _order.IsCutOff;
+    /// <inheritdoc cref="ReplicatedLog.IsIsolated"/>
+    public bool IsIsolated => _log.IsIsolated;
 
     /// <summary>The member stops for good: everybody who still waits gets a failure.</summary>
-    /// <param name="midTurn">
+    /// <param name="midStep">
     /// The last turn was not carried out to its end: what it has to say to callers is kept.
     /// </param>
-    public MemberEffects Abandon(bool midTurn = false)
+    public MemberEffects Stop(bool midStep = false)
     {
-        if (!midTurn)
+        if (!midStep)
         {
             _effects.Clear();
         }
 
-        _members.LeaderChanged(_effects);
-        _order.Abandon(_effects);
+        _membership.OnLeaderChanged(_effects);
+        _log.FailAll(_effects);
         return _effects;
     }
 
-    public MemberView View() =>
+    public LocalMemberInfo GetInfo() =>
         new()
         {
             Self = _options.Raft.Self,
-            Term = Order.Term,
+            Term = Raft.Term,
             Role = Role,
-            Leader = Order.Leader,
-            LastIndex = Order.LastIndex,
-            FlushedIndex = Order.FlushedIndex,
-            CommitIndex = Order.CommitIndex,
+            Leader = Raft.Leader,
+            LastIndex = Raft.LastIndex,
+            FlushedIndex = Raft.FlushedIndex,
+            CommitIndex = Raft.CommitIndex,
             AppliedIndex = AppliedIndex,
             Position = State.Position,
             Hash = State.Hash,
-            PendingCommands = _order.PendingCommands,
-            Sequences = State.Sequences.Count,
-            Keys = State.KeyCount,
-            Numbers = State.Registers.Count,
-            IdsGiven = _idsGiven,
-            Topics = State.Topics.Count,
+            PendingCommandCount = _log.PendingCommandCount,
+            SequenceCount = State.Sequences.Count,
+            IdempotencyKeyCount = State.IdempotencyKeyCount,
+            RegisteredNumberCount = State.Registers.NumberCount,
+            IssuedIdCount = _issuedIdCount,
+            TopicCount = State.Topics.Count,
             TopicBytes = State.Topics.Bytes,
-            DiskHasRoom = _order.DiskHasRoom,
-            Roster = Roster,
-            Others = new Dictionary<MemberId, (MemberStatus, Instant)>(_others),
+            HasFreeSpace = _log.HasFreeSpace,
+            Configuration = Configuration,
+            PeerStatuses = new Dictionary<MemberId, (MemberStatus, Instant)>(_peerStatuses),
         };
 
     /// <summary>Whether its state has all that it knows to be committed.</summary>
-    public bool IsCaughtUp => !Order.Leader.IsNone && AppliedIndex >= Order.CommitIndex;
+    public bool IsCaughtUp => !Raft.Leader.IsNone && AppliedIndex >= Raft.CommitIndex;
 
     /// <summary>The same without copies: of the others it tells nothing.</summary>
-    public MemberFigures Figures =>
+    public MemberStats Statistics =>
         new(
             Role,
-            Order.Leader.Value,
-            _leaders,
-            Order.Term.Value,
-            Order.LastIndex.Value,
-            Order.FlushedIndex.Value,
-            Order.CommitIndex.Value,
+            Raft.Leader.Value,
+            _leaderChanges,
+            Raft.Term.Value,
+            Raft.LastIndex.Value,
+            Raft.FlushedIndex.Value,
+            Raft.CommitIndex.Value,
             AppliedIndex.Value,
             (long)State.Position,
-            _order.PendingCommands,
+            _log.PendingCommandCount,
             State.Sequences.Count,
-            State.KeyCount,
-            State.Registers.Count,
+            State.IdempotencyKeyCount,
+            State.Registers.NumberCount,
             State.Topics.Count,
             State.Topics.Bytes,
-            _idsGiven,
-            _messagesPublished,
-            _order.DiskHasRoom,
+            _issuedIdCount,
+            _publishedMessageCount,
+            _log.HasFreeSpace,
             State.Quotas.MaxFractionUsed
         );
 
     private Instant Now => _time.Now;
 
-    private int Compared => _isCarried ? Roster.Seats.Count - 1 : Roster.Membership.Voters.Count;
+    private int ComparedMemberCount =>
+        _hasExternalBackend ? Configuration.Members.Count - 1 : Configuration.Membership.Voters.Count;
 
-    private void Take(MemberInput input)
+    private void HandleInput(MemberInput input)
     {
         switch (input)
         {
             case SubmitInput submit:
-                TakeCommand(submit);
+                HandleSubmit(submit);
                 break;
             case ReadInput read:
-                TakeRead(read);
+                HandleRead(read);
                 break;
-            case PeerInput { Message: MemberStatus status } peer:
-                TakeStatus(peer.From, status);
+            case PeerMessageInput { Message: MemberStatus status } peer:
+                HandlePeerStatus(peer.From, status);
                 break;
-            case PeerInput peer:
-                _order.Receive(peer.From, peer.Message);
+            case PeerMessageInput peer:
+                _log.Receive(peer.From, peer.Message);
                 break;
             case PersistedInput persisted:
-                _order.Persisted(persisted);
-                FlushedRecord = persisted.Record;
+                _log.OnPersisted(persisted);
+                FlushedRecord = persisted.RecordNumber;
                 break;
-            case LinkUpInput link:
-                _order.LinkUp(link.Peer);
-                _statusDue = Now; // Before anything else it hears who this is.
+            case PeerConnectedInput connection:
+                _log.OnPeerConnected(connection.Peer);
+                _nextStatusAt = Now; // Before anything else it hears who this is.
                 break;
-            case LinkDownInput link:
-                _order.LinkDown(link.Peer);
-                _comparison.Forget(link.Peer);
-                _members.Lost(link.Peer);
+            case PeerDisconnectedInput connection:
+                _log.OnPeerDisconnected(connection.Peer);
+                _hashChecker.RemovePeer(connection.Peer);
+                _membership.OnPeerDisconnected(connection.Peer);
                 break;
-            case GreetedInput greeted:
-                _members.Greeted(greeted.Hello, Now);
-                _members.Lead(_order, State.Level.Now, Now);
+            case HandshakeInput received:
+                _membership.OnHandshake(received.Handshake, Now);
+                _membership.ProposeAutomaticChange(_log, State.Level.Current, Now);
                 break;
-            case ChangeInput change when _order.MayOrder && !State.Access.Allows(change.Principal, Right.Admin, ""):
+            case MembershipChangeInput change
+                when _log.IsReadyLeader && !State.Access.IsAllowed(change.Principal, Permission.Admin, ""):
                 // Only a leader proposes a change, and its state contains every acknowledged revocation.
-                _effects.CommandFailures.Add((change.Caller, new Failure(FailureKind.Refused, NotAnAdmin)));
+                _effects.CommandFailures.Add((change.Callback, new Failure(FailureKind.Rejected, NotAdminMessage)));
                 break;
-            case ChangeInput asked:
-                _members.Take(asked, _order, State.Level.Now, Now, _effects);
+            case MembershipChangeInput change:
+                _membership.HandleChangeRequest(change, _log, State.Level.Current, Now, _effects);
                 break;
-            case OldCopyInput copy:
-                Notes = Roster.Of(copy.Peer) is null ? Notes : Notes.Without(copy.Peer);
+            case PeerRolledBackInput rolledBack:
+                Metadata = Configuration.FindMember(rolledBack.Peer) is null
+                    ? Metadata
+                    : Metadata.WithUnknownIncarnation(rolledBack.Peer);
                 break; // An earlier life says nothing of this one.
-            case DiskRoomInput room:
-                _order.TakeRoom(room.HasRoom);
+            case FreeSpaceInput freeSpace:
+                _log.OnFreeSpaceChanged(freeSpace.HasFreeSpace);
                 break;
             case SnapshotSavedInput saved:
-                TakeSaved(saved);
+                HandleSnapshotSaved(saved);
                 break;
-            case DamageInput or SnapshotDueInput:
-                _damagedUpTo = Order.LastIndex;
+            case CorruptionInput or SnapshotDueInput:
+                _corruptUpTo = Raft.LastIndex;
                 break;
             case SnapshotOpenedInput opened:
-                Order.SnapshotOpened(opened.Snapshot);
+                Raft.OnSnapshotOpened(opened.Snapshot);
                 break;
-            case PartReadInput read:
-                Order.PartRead(read.To, read.Part);
+            case SnapshotPartReadInput read:
+                Raft.OnSnapshotPartRead(read.To, read.Part);
                 break;
-            case PartTakenInput taken:
-                Order.PartTaken(taken.Index, taken.End);
+            case SnapshotPartWrittenInput written:
+                Raft.OnSnapshotPartWritten(written.Index, written.EndOffset);
                 break;
             case SnapshotInstalledInput installed:
-                TakeInstalled(installed);
+                HandleSnapshotInstalled(installed);
                 break;
-            case SnapshotNotInstalledInput refused:
-                Order.SnapshotRefused(refused.Index, Now);
+            case SnapshotInstallFailedInput failed:
+                Raft.OnSnapshotWriteFailed(failed.Index, Now);
                 break;
-            case TransferInput transfer:
-                _order.Transfer(transfer.To);
+            case TransferLeadershipInput transfer:
+                _log.TransferLeadership(transfer.To);
                 break;
             default:
                 throw new MemberInvariantException($"No rule for {input.GetType().Name}.");
         }
     }
 
-    private void TakeCommand(SubmitInput submit)
+    private void HandleSubmit(SubmitInput submit)
     {
-        if (_order.Refuses() is { } reason)
+        if (_log.GetUnavailableReason() is { } reason)
         {
-            _effects.CommandFailures.Add((submit.Caller, new Failure(FailureKind.NotDone, reason)));
+            _effects.CommandFailures.Add((submit.Callback, new Failure(FailureKind.Unavailable, reason)));
         }
         else if (
             // A user could learn from this shortcut how far another user's session is, so users do not get it.
             submit is { Session: { } session, Principal.IsUser: false }
-            && State.Sessions.WouldRefuse(session) is not CommandStatus.None and var status
+            && State.Sessions.PrecheckRequest(session) is not CommandStatus.None and var status
         )
         {
-            _effects.Results.Add((submit.Caller, CommandResult.Of(status)));
+            _effects.Results.Add((submit.Callback, CommandResult.FromStatus(status)));
         }
-        else if ((Raise(submit.Command.Level) ?? _order.Submit(submit)) is { } refusal)
+        else if ((EnsureFeatureLevel(submit.Command.RequiredFeatureLevel) ?? _log.Submit(submit)) is { } failure)
         {
-            _effects.CommandFailures.Add((submit.Caller, refusal));
+            _effects.CommandFailures.Add((submit.Callback, failure));
         }
     }
 
     private void ProposeQuotas()
     {
-        var smallest = Now >= _statusDue && IsCaughtUp ? SmallestCapacity() : null;
-        if (_order.Refuses() is not null || _quotas.Next(State.Quotas.Current, smallest) is not { } command)
+        var smallest = Now >= _nextStatusAt && IsCaughtUp ? GetSmallestCapacity() : null;
+        if (
+            _log.GetUnavailableReason() is not null
+            || _quotaProposer.GetNextCommand(State.Quotas.Current, smallest) is not { } command
+        )
         {
             return;
         }
 
         if (
-            _order.Submit(new SubmitInput(_quotas, command, Session: null, Instant.Forever, Principal.System)) is
+            _log.Submit(
+                new SubmitInput(_quotaProposer, command, Session: null, Instant.DistantFuture, Principal.System)
+            ) is
             { } failure
         )
         {
-            _quotas.Failed(failure);
+            _quotaProposer.OnFailed(failure);
         }
     }
 
     /// <summary>Returns the smallest capacity among the members, or null until all have reported theirs.</summary>
-    private Quotas? SmallestCapacity()
+    private Quotas? GetSmallestCapacity()
     {
         var smallest = _options.Capacity;
-        foreach (var seat in Roster.Seats)
+        foreach (var entry in Configuration.Members)
         {
-            if (_others.TryGetValue(seat.Id, out var other))
+            if (_peerStatuses.TryGetValue(entry.Id, out var peer))
             {
-                smallest = Quotas.Min(smallest, other.Status.Capacity);
+                smallest = Quotas.Min(smallest, peer.Status.Capacity);
             }
-            else if (seat.Id != _options.Raft.Self && seat.Id != Formation.Carrier)
+            else if (entry.Id != _options.Raft.Self && entry.Id != BootstrapMachine.ExternalBackendId)
             {
                 return null;
             }
@@ -361,194 +370,201 @@ public sealed class Member
         return smallest;
     }
 
-    private void TakeRead(ReadInput read)
+    private void HandleRead(ReadInput read)
     {
-        if (read.Local)
+        if (read.IsLocal)
         {
-            _effects.Reads.Add(read.Caller);
+            _effects.Reads.Add(read.Callback);
         }
-        else if (_order.Read(read) is { } refusal)
+        else if (_log.EnqueueRead(read) is { } failure)
         {
-            _effects.ReadFailures.Add((read.Caller, refusal));
+            _effects.ReadFailures.Add((read.Callback, failure));
         }
     }
 
-    private void TakeStatus(MemberId from, MemberStatus status)
+    private void HandlePeerStatus(MemberId from, MemberStatus status)
     {
-        _order.Hear(from, status);
-        Notes = Notes.With(from, status.Flushed);
-        if (Roster.Of(from) is not { } seat)
+        _log.HandlePeerStatus(from, status);
+        Metadata = Metadata.WithPeerIncarnation(from, status.LastFlushed);
+        if (Configuration.FindMember(from) is not { } entry)
         {
             return; // It was removed, or comes with an entry that is not applied yet.
         }
 
-        _others[from] = (status, Now);
-        _members.Heard(from, Now);
-        if (seat.Votes || _isCarried)
+        _peerStatuses[from] = (status, Now);
+        _membership.RecordActivity(from, Now);
+        if (entry.IsVoter || _hasExternalBackend)
         {
-            _comparison.Hear(from, status.Applied, status.Hash, AppliedIndex, State);
+            _hashChecker.HandlePeerHash(from, status.AppliedIndex, status.Hash, AppliedIndex, State);
         }
     }
 
-    private void CarryOut(OrderEffects order)
+    private void ProcessRaftEffects(RaftEffects raftEffects)
     {
-        foreach (var entry in order.Delivered)
+        foreach (var entry in raftEffects.CommittedEntries)
         {
             Apply(entry);
         }
 
-        _order.Passed(order, AppliedIndex, _effects);
-        _effects.OpenSnapshot = order.WantSnapshot;
-        _effects.SnapshotReads.AddRange(order.SnapshotReads);
-        _effects.SnapshotDone = order.SnapshotDone;
-        _effects.SnapshotParts.AddRange(order.Parts);
-        TakeSnapshot();
+        _log.CompleteReads(raftEffects, AppliedIndex, _effects);
+        _effects.ShouldOpenSnapshot = raftEffects.ShouldOpenSnapshot;
+        _effects.SnapshotPartsToRead.AddRange(raftEffects.SnapshotReadRequests);
+        _effects.ShouldCloseSnapshot = raftEffects.ShouldCloseSnapshot;
+        _effects.SnapshotPartsToWrite.AddRange(raftEffects.ReceivedSnapshotParts);
+        SaveSnapshotIfDue();
     }
 
-    private void Apply(Entry entry)
+    private void Apply(RaftEntry entry)
     {
         AppliedIndex = entry.Index;
         _appliedTerm = entry.Term;
-        _bytesSinceSnapshot += entry.Weight;
+        _bytesSinceSnapshot += entry.EstimatedBytes;
         if (entry.Kind == EntryKind.NoOp)
         {
-            _comparison.Applied(AppliedIndex, State);
-            _order.Opened(entry.Term, State);
+            _hashChecker.OnApplied(AppliedIndex, State);
+            _log.OnNoOpApplied(entry.Term, State);
             return;
         }
 
-        if (entry.Kind == EntryKind.Members)
+        if (entry.Kind == EntryKind.ConfigurationChange)
         {
-            State.ChangeMembers(entry.Command.Span);
-            Follow();
-            _comparison.Applied(AppliedIndex, State);
+            State.ApplyConfiguration(entry.Command.Span);
+            UpdateConfiguration();
+            _hashChecker.OnApplied(AppliedIndex, State);
             return;
         }
 
         var users = State.Access.Users;
         var applied = State.Apply(entry.Command.Span);
-        if (!ReferenceEquals(users, State.Access.Users) && !_isCarried)
+        if (!ReferenceEquals(users, State.Access.Users) && !_hasExternalBackend)
         {
-            Order.PersistCommitIndex(); // After a restart, the member can then apply this change without a quorum.
+            Raft.PersistCommitIndex(); // After a restart, the member can then apply this change without a quorum.
         }
 
-        _idsGiven += applied.Ids;
-        _messagesPublished += applied.Messages;
-        _comparison.Applied(AppliedIndex, State);
-        _order.Applied(applied, _effects);
+        _issuedIdCount += applied.IssuedIdCount;
+        _publishedMessageCount += applied.PublishedMessageCount;
+        _hashChecker.OnApplied(AppliedIndex, State);
+        _log.OnCommandApplied(applied, _effects);
     }
 
     /// <summary>The state says who belongs to the cluster now.</summary>
-    private void Follow()
+    private void UpdateConfiguration()
     {
-        var roster = RosterOf(State);
-        if (roster.Version <= Roster.Version)
+        var configuration = GetConfiguration(State);
+        if (configuration.Version <= Configuration.Version)
         {
             return;
         }
 
-        _members.Applied(roster, _effects);
-        _comparison.Members = Compared;
-        foreach (var gone in _others.Keys.Where(member => roster.Seats.All(seat => seat.Id != member)).ToList())
+        _membership.OnConfigurationApplied(configuration, _effects);
+        _hashChecker.MemberCount = ComparedMemberCount;
+        foreach (
+            var removed in _peerStatuses
+                .Keys.Where(member => configuration.Members.All(entry => entry.Id != member))
+                .ToList()
+        )
         {
-            _others.Remove(gone);
-            _comparison.Forget(gone);
+            _peerStatuses.Remove(removed);
+            _hashChecker.RemovePeer(removed);
         }
     }
 
-    private Roster RosterOf(OrdoState state) =>
-        state.Members.IsEmpty ? _options.Roster : RosterCodec.ReadEntry(state.Members.Span);
+    private ClusterConfiguration GetConfiguration(OrdoState state) =>
+        state.EncodedConfiguration.IsEmpty
+            ? _options.InitialConfiguration
+            : ClusterConfigurationCodec.ReadLogEntry(state.EncodedConfiguration.Span);
 
     /// <remarks>
     /// A snapshot writes the whole state. One is taken when the log since the last one is as large as the state, so
     /// the cost per command stays constant as the state grows. A new feature level gets a snapshot at once: a program
     /// that does not know the level then fails at start, before it has written anything.
     /// </remarks>
-    private void TakeSnapshot()
+    private void SaveSnapshotIfDue()
     {
-        var repairs = AppliedIndex > default(LogIndex) && Repairs(AppliedIndex);
-        var stateBytes = _options.SnapshotIntervalGrows ? State.Quotas.TotalBytes : 0;
+        var isRepair = AppliedIndex > default(LogIndex) && CoversCorruption(AppliedIndex);
+        var stateBytes = _options.ScaleSnapshotInterval ? State.Quotas.TotalBytes : 0;
         var isDue =
-            repairs
-            || _bytesSinceSnapshot >= Math.Max(_options.SnapshotEveryBytes, stateBytes)
-            || State.Level.Now > _snapshotLevel;
-        if (_snapshotUnderWay || !isDue)
+            isRepair
+            || _bytesSinceSnapshot >= Math.Max(_options.SnapshotIntervalBytes, stateBytes)
+            || State.Level.Current > _snapshotFeatureLevel;
+        if (_isSavingSnapshot || !isDue)
         {
             return;
         }
 
-        _snapshotUnderWay = true;
-        _snapshotLevel = State.Level.Now;
+        _isSavingSnapshot = true;
+        _snapshotFeatureLevel = State.Level.Current;
         _bytesSinceSnapshot = 0;
-        _effects.SaveSnapshot = new SnapshotToSave(AppliedIndex, _appliedTerm, State.Capture(), repairs);
+        _effects.SnapshotToSave = new SnapshotToSave(AppliedIndex, _appliedTerm, State.CreateSnapshot(), isRepair);
     }
 
     /// <summary>Whether a snapshot at an index covers what is damaged, as far as that is still in the log.</summary>
-    private bool Repairs(LogIndex index) => _damagedUpTo is { } last && index >= LogIndex.Min(last, Order.LastIndex);
+    private bool CoversCorruption(LogIndex index) =>
+        _corruptUpTo is { } last && index >= LogIndex.Min(last, Raft.LastIndex);
 
-    private void TakeSaved(SnapshotSavedInput saved)
+    private void HandleSnapshotSaved(SnapshotSavedInput saved)
     {
-        _snapshotUnderWay = false;
-        if (Repairs(saved.Index))
+        _isSavingSnapshot = false;
+        if (CoversCorruption(saved.Index))
         {
-            _damagedUpTo = null; // Where there was no room for the snapshot, the damage is found again.
-            if (saved.Saved)
+            _corruptUpTo = null; // Where there was no room for the snapshot, the damage is found again.
+            if (saved.Succeeded)
             {
-                Order.SnapshotReplaced();
+                Raft.OnSnapshotReplaced();
             }
         }
 
-        if (saved.Saved)
+        if (saved.Succeeded)
         {
-            Order.Compact(saved.Index, _options.KeepEntries, _options.KeepBytes);
+            Raft.Compact(saved.Index, _options.SnapshotCatchUpEntries, _options.SnapshotCatchUpBytes);
         }
     }
 
-    private void TakeInstalled(SnapshotInstalledInput installed)
+    private void HandleSnapshotInstalled(SnapshotInstalledInput installed)
     {
-        if (!_order.Installed(installed, RosterOf(installed.State).Membership, _effects))
+        if (!_log.TryInstallSnapshot(installed, GetConfiguration(installed.State).Membership, _effects))
         {
             return;
         }
 
         State = installed.State;
-        _snapshotLevel = State.Level.Now;
+        _snapshotFeatureLevel = State.Level.Current;
         AppliedIndex = installed.Index;
         _appliedTerm = installed.Term;
         _bytesSinceSnapshot = 0;
-        Follow();
+        UpdateConfiguration();
     }
 
-    private void TellStatus()
+    private void SendStatusToPeers()
     {
-        if (Now < _statusDue && !_order.HasNews)
+        if (Now < _nextStatusAt && !_log.HasStatusUpdate)
         {
             return;
         }
 
-        _order.HasNews = false;
-        _statusDue = Now + _options.StatusInterval;
-        if (_damagedUpTo is null && Now >= _readsAgainDue)
+        _log.HasStatusUpdate = false;
+        _nextStatusAt = Now + _options.StatusInterval;
+        if (_corruptUpTo is null && Now >= _nextScrubAt)
         {
-            _readsAgainDue = Now + ReadsAgainAfter;
-            _effects.ReadsAgain = true;
+            _nextScrubAt = Now + ScrubInterval;
+            _effects.ShouldScrub = true;
         }
 
-        if (!_order.DiskHasRoom)
+        if (!_log.HasFreeSpace)
         {
-            _order.Transfer(); // The one chosen last time may not have taken over.
+            _log.TransferLeadership(); // The one chosen last time may not have taken over.
         }
 
-        _members.Lead(_order, State.Level.Now, Now);
+        _membership.ProposeAutomaticChange(_log, State.Level.Current, Now);
         var status = new MemberStatus(
             Role,
             AppliedIndex,
-            _order.AgeToTell(),
-            new Incarnation(Boot, FlushedRecord),
+            _log.CreateClusterTimeReport(),
+            new IncarnationRecord(Incarnation, FlushedRecord),
             State.Hash,
             _options.Capacity
         );
-        foreach (var member in Order.Members.All)
+        foreach (var member in Raft.Membership.AllMembers)
         {
             if (member != _options.Raft.Self)
             {
@@ -561,60 +577,65 @@ public sealed class Member
     /// The feature level of the oldest program that speaks the current peer protocol. A member of a named cluster that
     /// has not been seen yet supports at least this level.
     /// </summary>
-    private const int NamedLevel = FeatureLevel.Registers;
+    private const int NamedClusterMinFeatureLevel = FeatureLevel.Registers;
 
     /// <summary>
     /// Has the feature level raised before the first command that needs it; gives why that cannot be yet (PROMISES 22).
     /// </summary>
-    private Failure? Raise(int level)
+    private Failure? EnsureFeatureLevel(int level)
     {
-        if (level <= Math.Max(State.Level.Now, _raisedTo))
+        if (level <= Math.Max(State.Level.Current, _proposedFeatureLevel))
         {
             return null;
         }
 
         if (
-            _members.Behind(level, assumed: Roster.IsNamed ? NamedLevel : 0).FirstOrDefault() is
-            { Member.IsNone: false } old
+            _membership
+                .GetMembersBelowFeatureLevel(
+                    level,
+                    assumedLevel: Configuration.IsNamed ? NamedClusterMinFeatureLevel : 0
+                )
+                .FirstOrDefault() is
+            { Member.IsNone: false } outdated
         )
         {
-            var what = level switch
+            var feature = level switch
             {
                 FeatureLevel.Topics => "topics",
-                FeatureLevel.Members => "users",
+                FeatureLevel.MembershipChanges => "users",
                 FeatureLevel.Restores => "restored sequences",
                 _ => "numbers with a format",
             };
             return new Failure(
-                FailureKind.NotDone,
-                old.IsSeen
-                    ? $"Member {old.Member} runs a version that knows no {what}. Update it, then they can be used."
-                    : $"Member {old.Member} was not seen since this one has started. There can be {what} once all members have shown that they know them."
+                FailureKind.Unavailable,
+                outdated.IsSeen
+                    ? $"Member {outdated.Member} runs a version that knows no {feature}. Update it, then they can be used."
+                    : $"Member {outdated.Member} was not seen since this one has started. There can be {feature} once all members have shown that they know them."
             );
         }
 
-        var refusal = _order.Submit(
+        var failure = _log.Submit(
             new SubmitInput(
-                Nobody.Instance,
-                new RaiseLevelCommand(level),
+                NullCallback.Instance,
+                new RaiseFeatureLevelCommand(level),
                 Session: null,
-                Instant.Forever,
+                Instant.DistantFuture,
                 Principal.System
             )
         );
-        _raisedTo = refusal is null ? level : _raisedTo; // What comes behind it from this member is ordered behind it.
-        return refusal;
+        _proposedFeatureLevel = failure is null ? level : _proposedFeatureLevel; // What comes behind it from this member is ordered behind it.
+        return failure;
     }
 
-    internal const string Stopping = "This member is stopping. Send the request to another member.";
+    internal const string StoppingMessage = "This member is stopping. Send the request to another member.";
 
     /// <summary>Waits for nothing.</summary>
-    private sealed class Nobody : ICommandCaller
+    private sealed class NullCallback : ICommandCallback
     {
-        public static Nobody Instance { get; } = new();
+        public static NullCallback Instance { get; } = new();
 
-        public void Done(in CommandResult result) { }
+        public void OnCompleted(in CommandResult result) { }
 
-        public void Failed(in Failure failure) { }
+        public void OnFailed(in Failure failure) { }
     }
 }

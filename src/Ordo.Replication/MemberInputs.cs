@@ -9,47 +9,48 @@ public abstract record MemberInput;
 
 /// <summary>A client's command; when the deadline passes it fails.</summary>
 public sealed record SubmitInput(
-    ICommandCaller Caller,
+    ICommandCallback Callback,
     Command Command,
-    SessionPlace? Session,
+    SessionRequestId? Session,
     Instant Deadline,
     Principal Principal
 ) : MemberInput;
 
 /// <summary>A client's read: linearizable, or of whatever this member has.</summary>
-public sealed record ReadInput(IReadCaller Caller, bool Local, Instant Deadline) : MemberInput;
+public sealed record ReadInput(IReadCallback Callback, bool IsLocal, Instant Deadline) : MemberInput;
 
-public sealed record PeerInput(MemberId From, PeerMessage Message) : MemberInput;
+public sealed record PeerMessageInput(MemberId From, PeerMessage Message) : MemberInput;
 
 /// <summary>The connection to a peer is open.</summary>
-public sealed record LinkUpInput(MemberId Peer) : MemberInput;
+public sealed record PeerConnectedInput(MemberId Peer) : MemberInput;
 
 /// <summary>The connection from a peer is closed.</summary>
-public sealed record LinkDownInput(MemberId Peer) : MemberInput;
+public sealed record PeerDisconnectedInput(MemberId Peer) : MemberInput;
 
 /// <summary>A peer has greeted: one that takes part, or one whose new directory is awaited.</summary>
-public sealed record GreetedInput(Hello Hello) : MemberInput;
+public sealed record HandshakeInput(Handshake Handshake) : MemberInput;
 
 /// <summary>Somebody wants another membership; the leader's caller hears when it is in force.</summary>
-public sealed record ChangeInput(ICommandCaller Caller, MemberChange Change, Principal Principal) : MemberInput;
+public sealed record MembershipChangeInput(ICommandCallback Callback, MembershipChange Change, Principal Principal)
+    : MemberInput;
 
 /// <summary>A peer has found that its directory is an older copy.</summary>
-public sealed record OldCopyInput(MemberId Peer) : MemberInput;
+public sealed record PeerRolledBackInput(MemberId Peer) : MemberInput;
 
 /// <summary>
-/// The batch under way is flushed, as a record; <paramref name="HasRoom"/>: the disk has room for more (PROMISES 7).
+/// The batch under way is flushed, as a record; <paramref name="HasFreeSpace"/>: the disk has room for more (PROMISES 7).
 /// </summary>
-public sealed record PersistedInput(long Mark, ulong Record, bool HasRoom) : MemberInput;
+public sealed record PersistedInput(long PersistId, ulong RecordNumber, bool HasFreeSpace) : MemberInput;
 
 /// <summary>The disk has room again, or has none left.</summary>
-public sealed record DiskRoomInput(bool HasRoom) : MemberInput;
+public sealed record FreeSpaceInput(bool HasFreeSpace) : MemberInput;
 
 /// <summary>A snapshot of this member's state is durable; or it could not be written, and the log stays.</summary>
-public sealed record SnapshotSavedInput(LogIndex Index, bool Saved) : MemberInput;
+public sealed record SnapshotSavedInput(LogIndex Index, bool Succeeded) : MemberInput;
 
 /// <summary>Something on the disk is damaged, while the member still knows all that was there.</summary>
-/// <param name="Finding">What and where, as a sentence.</param>
-public sealed record DamageInput(string Finding) : MemberInput;
+/// <param name="Summary">What and where, as a sentence.</param>
+public sealed record CorruptionInput(string Summary) : MemberInput;
 
 /// <summary>A snapshot is wanted now: of all that is applied, or newer.</summary>
 public sealed record SnapshotDueInput : MemberInput;
@@ -58,10 +59,10 @@ public sealed record SnapshotDueInput : MemberInput;
 public sealed record SnapshotOpenedInput(SnapshotPart Snapshot) : MemberInput;
 
 /// <summary>A part of the open snapshot, read for a follower.</summary>
-public sealed record PartReadInput(MemberId To, SnapshotPart Part) : MemberInput;
+public sealed record SnapshotPartReadInput(MemberId To, SnapshotPart Part) : MemberInput;
 
-/// <summary>The disk has taken the parts of the leader's snapshot up to <paramref name="End"/>.</summary>
-public sealed record PartTakenInput(LogIndex Index, long End) : MemberInput;
+/// <summary>The disk has taken the parts of the leader's snapshot up to <paramref name="EndOffset"/>.</summary>
+public sealed record SnapshotPartWrittenInput(LogIndex Index, long EndOffset) : MemberInput;
 
 /// <summary>A snapshot from the leader is durable here, and this is its state.</summary>
 public sealed record SnapshotInstalledInput(LogIndex Index, Term Term, OrdoState State) : MemberInput;
@@ -69,7 +70,7 @@ public sealed record SnapshotInstalledInput(LogIndex Index, Term Term, OrdoState
 /// <summary>
 /// A snapshot from the leader found no room on the disk: it was not installed, and comes again after a while.
 /// </summary>
-public sealed record SnapshotNotInstalledInput(LogIndex Index) : MemberInput;
+public sealed record SnapshotInstallFailedInput(LogIndex Index) : MemberInput;
 
 /// <summary>Hand leadership to another member, if this one leads; none named: to whoever suits best.</summary>
-public sealed record TransferInput(MemberId To = default) : MemberInput;
+public sealed record TransferLeadershipInput(MemberId To = default) : MemberInput;

@@ -26,7 +26,7 @@ public sealed record MemberOptions
     /// <summary>
     /// Who belonged to the cluster when this member joined it, with what the configuration says of their addresses.
     /// </summary>
-    public required Roster Roster { get; init; }
+    public required ClusterConfiguration InitialConfiguration { get; init; }
 
     /// <summary>The most bytes of commands in one forwarded message; one larger command travels alone.</summary>
     public int MaxForwardBytes { get; init; } = 512 * 1024;
@@ -34,25 +34,25 @@ public sealed record MemberOptions
     /// <summary>
     /// How much is delivered between two snapshots: less than a second of replay, and twice that as log on disk.
     /// </summary>
-    public long SnapshotEveryBytes { get; init; } = 16L * 1024 * 1024;
+    public long SnapshotIntervalBytes { get; init; } = 16L * 1024 * 1024;
 
     /// <summary>
     /// Whether the interval between snapshots grows with the state. The simulator turns this off, because its runs are
     /// too short to produce a log as large as the state.
     /// </summary>
-    public bool SnapshotIntervalGrows { get; init; } = true;
+    public bool ScaleSnapshotInterval { get; init; } = true;
 
     /// <summary>The largest quotas that this member can honor. The smallest member sets the cluster's.</summary>
     public Quotas Capacity { get; init; } = Quotas.Default;
 
     /// <summary>How many entries stay in memory behind a snapshot, for followers that are a little behind.</summary>
-    public int KeepEntries { get; init; } = 10_000;
+    public int SnapshotCatchUpEntries { get; init; } = 10_000;
 
     /// <summary>The most that these entries may weigh: with commands of the largest size, sixteen of them.</summary>
-    public long KeepBytes { get; init; } = 16L * 1024 * 1024;
+    public long SnapshotCatchUpBytes { get; init; } = 16L * 1024 * 1024;
 
     /// <summary>How long a forwarded command or a barrier may stay without progress until it is sent again.</summary>
-    public TimeSpan ResendAfter { get; init; } = TimeSpan.FromMilliseconds(250);
+    public TimeSpan ResendTimeout { get; init; } = TimeSpan.FromMilliseconds(250);
 
     /// <summary>How often a member tells the others its role and position.</summary>
     public TimeSpan StatusInterval { get; init; } = TimeSpan.FromMilliseconds(500);

@@ -13,85 +13,93 @@ public sealed class MemberStorage : IDisposable
 {
     private const int MaxPartBytes = 1024 * 1024; // Of a snapshot in memory; less where segments of the log are smaller.
 
-    private const int AgainBytes = 2 * 1024 * 1024; // That are read again each time: with the member's interval, a megabyte a second,
-    private const int PieceBytes = 64 * 1024; // in pieces behind which no flush waits long.
+    private const int ScrubBatchBytes = 2 * 1024 * 1024; // That are read again each time: with the member's interval, a megabyte a second,
+    private const int ScrubBufferBytes = 64 * 1024; // in pieces behind which no flush waits long.
 
     private readonly IDisk _disk;
     private readonly WriteAheadLog _log;
     private readonly SnapshotStore _snapshots;
-    private readonly int _largestBatchBytes;
+    private readonly int _maxBatchBytes;
     private readonly int _partBytes;
-    private readonly ByteWriter _record = new(64 * 1024);
-    private readonly Queue<(ulong Generation, LogIndex Last)> _segments = new();
-    private (ulong Generation, LogIndex Last) _newest;
-    private LogRecord? _last;
-    private bool _diskFull;
-    private IncomingSnapshot? _incoming;
-    private SnapshotReader? _open;
-    private IEnumerator<int>? _again;
-    private byte[]? _piece;
+    private readonly ByteWriter _recordBuffer = new(64 * 1024);
+    private readonly Queue<(ulong SegmentGeneration, LogIndex LastIndex)> _segments = new();
+    private (ulong SegmentGeneration, LogIndex LastIndex) _currentSegment;
+    private LogRecord? _lastRecord;
+    private bool _isDiskFull;
+    private IncomingSnapshot? _incomingSnapshot;
+    private SnapshotReader? _openSnapshot;
+    private IEnumerator<int>? _scrubProgress;
+    private byte[]? _scrubBuffer;
 
-    private MemberStorage(IDisk disk, LogIdentity identity, WalOptions options, uint random, ulong firstBoot)
+    private MemberStorage(IDisk disk, StorageIdentity identity, WalOptions options, uint random, ulong baseIncarnation)
     {
         _disk = disk;
-        _largestBatchBytes = options.MaxPayloadBytes;
+        _maxBatchBytes = options.MaxPayloadBytes;
         _partBytes = Math.Min(MaxPartBytes, options.SegmentBytes);
         var replay = new LogReplay();
         _snapshots = SnapshotStore.Open(disk, identity);
         var state = ReadState();
-        _log = WriteAheadLog.Open(disk, identity, options, (number, generation, payload) =>
+        _log = WriteAheadLog.Open(disk, identity, options, (number, segmentGeneration, payload) =>
         {
             var record = LogRecord.TryRead(payload.ToArray())
                 ?? throw new MemberInvariantException(
                     $"Record {number} of the log is whole, but makes no sense to this version."
                 );
             replay.Add(record);
-            Note(generation, record);
+            TrackRecord(segmentGeneration, record);
         });
-        Recovered = replay.Finish(
-            _snapshots.Newest is { } newest ? PartOf(newest, offset: 0, default) : null,
+        RecoveredState = replay.Finish(
+            _snapshots.Latest is { } newest ? CreateSnapshotPart(newest, offset: 0, default) : null,
             state,
             identity.Member,
-            _log.LastRecord + 1,
+            _log.LastRecordNumber + 1,
             random,
-            firstBoot
+            baseIncarnation
         );
     }
 
     /// <summary>What was found at start. The new boot number is durable.</summary>
-    public Recovered Recovered { get; }
+    public RecoveredState RecoveredState { get; }
 
-    public int LogSegments => _log.SegmentCount;
-    public ulong FlushedRecord => _log.FlushedRecord;
+    public int LogSegmentCount => _log.SegmentCount;
+    public ulong FlushedRecord => _log.FlushedRecordNumber;
     public long FlushedBytes => _log.FlushedBytes;
 
     /// <summary>Whether the next batch can be written for certain.</summary>
-    public bool HasRoom => !_diskFull || _log.HasRoomFor(_largestBatchBytes);
+    public bool HasFreeSpace => !_isDiskFull || _log.HasCapacityFor(_maxBatchBytes);
 
     /// <summary>
     /// Reads what the directory holds, and makes the next boot number durable with <paramref name="random"/> in it.
     /// </summary>
-    /// <param name="firstBoot">That of the member's life (<see cref="Incarnation.FirstBoot"/>).</param>
+    /// <param name="baseIncarnation">That of the member's life (<see cref="IncarnationRecord.GetBaseIncarnation"/>).</param>
     public static MemberStorage Open(
         IDisk disk,
-        LogIdentity identity,
+        StorageIdentity identity,
         WalOptions options,
         uint random,
-        ulong firstBoot = 0
+        ulong baseIncarnation = 0
     )
     {
-        var storage = new MemberStorage(disk, identity, options, random, firstBoot);
-        var order = storage.Recovered.Order;
+        var storage = new MemberStorage(disk, identity, options, random, baseIncarnation);
+        var raftState = storage.RecoveredState.RaftState;
         var last =
-            order.Entries.Length > 0
-                ? order.Entries.Span[^1]
-                : new Entry(order.SnapshotIndex, order.SnapshotTerm, default, default);
-        var boot = new LogRecord(
-            new PersistBatch(Mark: 0, order.Term, order.Vote, last.Index, last.Term, default, order.Commit),
-            storage.Recovered.Start.Boot,
-            storage.Recovered.Notes
+            raftState.Entries.Length > 0
+                ? raftState.Entries.Span[^1]
+                : new RaftEntry(raftState.SnapshotIndex, raftState.SnapshotTerm, default, default);
+        var startRecord = new LogRecord(
+            new PersistBatch(
+                PersistId: 0,
+                raftState.Term,
+                raftState.VotedFor,
+                last.Index,
+                last.Term,
+                default,
+                raftState.CommitIndex
+            ),
+            storage.RecoveredState.IncarnationRecord.Incarnation,
+            storage.RecoveredState.Metadata
         );
-        if (!storage.TryWrite(boot))
+        if (!storage.TryWrite(startRecord))
         {
             storage.Dispose();
             throw new DiskFullException("the log");
@@ -106,84 +114,92 @@ public sealed class MemberStorage : IDisposable
     /// </summary>
     public bool TryWrite(LogRecord record)
     {
-        WriteAheadLog.StartRecord(_record);
-        record.Write(_record);
-        if (!_log.MakeRoomFor(_record.Length, fromReserve: record.Batch.Entries.IsEmpty))
+        WriteAheadLog.StartRecord(_recordBuffer);
+        record.Write(_recordBuffer);
+        if (!_log.TryEnsureCapacity(_recordBuffer.Length, useReserve: record.Batch.Entries.IsEmpty))
         {
-            _diskFull = true;
+            _isDiskFull = true;
             return false;
         }
 
-        Note(_log.Write(_record).Generation, record);
+        TrackRecord(_log.Write(_recordBuffer).Generation, record);
         return true;
     }
 
     public void Flush() => _log.Flush();
 
     /// <summary>One step towards the next segment, ahead of time. True when nothing is left to do for now.</summary>
-    public bool Prepare()
+    public bool PreallocateSpareSegment()
     {
-        var state = _log.Prepare();
-        _diskFull = state == SpareState.DiskFull;
-        return state is SpareState.Ready or SpareState.DiskFull;
+        var state = _log.PreallocateSpareSegment();
+        _isDiskFull = state == SpareSegmentState.DiskFull;
+        return state is SpareSegmentState.Ready or SpareSegmentState.DiskFull;
     }
 
-    /// <summary>See <see cref="WriteAheadLog.Seal"/>; for times without work.</summary>
-    public void Seal() => _log.Seal();
+    /// <summary>See <see cref="WriteAheadLog.SealTail"/>; for times without work.</summary>
+    public void Seal() => _log.SealTail();
 
     /// <summary>Frees the segments that hold nothing behind a durable snapshot.</summary>
     /// <remarks>
     /// A damaged one goes too when no more is written to it: term and vote stand in the next one before (PROMISES 8).
     /// </remarks>
-    public void ReleaseUpTo(LogIndex snapshot)
+    public void ReleaseUpTo(LogIndex snapshotIndex)
     {
-        if (_log.IsDamaged && _newest.Last <= snapshot && _last is { } last && TryWrite(last.WithoutEntries()))
+        if (
+            _log.IsActiveSegmentCorrupt
+            && _currentSegment.LastIndex <= snapshotIndex
+            && _lastRecord is { } last
+            && TryWrite(last.WithoutEntries())
+        )
         {
             Flush();
         }
 
-        while (_segments.TryPeek(out var oldest) && oldest.Last <= snapshot)
+        while (_segments.TryPeek(out var oldest) && oldest.LastIndex <= snapshotIndex)
         {
             _segments.Dequeue();
         }
 
-        _log.ReleaseBefore(_segments.TryPeek(out var first) ? first.Generation : _newest.Generation);
+        _log.ReleaseSegmentsBefore(
+            _segments.TryPeek(out var first) ? first.SegmentGeneration : _currentSegment.SegmentGeneration
+        );
     }
 
     /// <summary>
     /// Reads the next piece of everything that is on the disk again. It may run beside all other work.
     /// </summary>
-    /// <exception cref="DamagedException">
+    /// <exception cref="CorruptFileException">
     /// There is something else than was written. The state in memory still makes up for it.
     /// </exception>
-    public void ReadAgain()
+    public void Scrub()
     {
-        _piece ??= new byte[Math.Min(PieceBytes, _partBytes)];
-        var again = _again ?? _snapshots.ReadAgain(_piece).Concat(_log.ReadAgain(_piece)).GetEnumerator();
-        _again = null; // At the end, and after damage, it begins with the snapshot again: under load the log never comes to an end.
+        _scrubBuffer ??= new byte[Math.Min(ScrubBufferBytes, _partBytes)];
+        var progress = _scrubProgress
+            ?? _snapshots.Scrub(_scrubBuffer).Concat(_log.Scrub(_scrubBuffer)).GetEnumerator();
+        _scrubProgress = null; // At the end, and after damage, it begins with the snapshot again: under load the log never comes to an end.
         try
         {
-            for (var read = 0; read < AgainBytes; read += again.Current)
+            for (var read = 0; read < ScrubBatchBytes; read += progress.Current)
             {
-                if (!again.MoveNext())
+                if (!progress.MoveNext())
                 {
                     return;
                 }
             }
 
-            _again = again;
+            _scrubProgress = progress;
         }
         catch (IOException)
         {
             // Most likely a file was of no use any more, and went. Whatever it was, the next look tells.
         }
-        catch (DamagedException damage) when (!_disk.List().Contains(damage.File))
+        catch (CorruptFileException exception) when (!_disk.ListFiles().Contains(exception.FileName))
         {
             // The same; and it may be in use again.
         }
-        catch (LogDamagedException damage)
+        catch (CorruptLogException exception)
         {
-            _log.Distrust(damage.File);
+            _log.MarkSegmentCorrupt(exception.FileName);
             throw;
         }
     }
@@ -191,46 +207,47 @@ public sealed class MemberStorage : IDisposable
     /// <summary>Checks a state against its hash (PROMISES 3) and writes it as the newest snapshot.</summary>
     public void SaveSnapshot(SnapshotToSave snapshot, CancellationToken stop = default)
     {
-        if (IsCovered(snapshot.Repairs ? snapshot.Index + 1 : snapshot.Index))
+        if (IsCoveredBySnapshot(snapshot.IsRepair ? snapshot.Index + 1 : snapshot.Index))
         {
-            snapshot.Image.Verify(); // The leader's snapshot, installed while this one waited for its turn, holds all of it.
+            snapshot.State.Verify(); // The leader's snapshot, installed while this one waited for its turn, holds all of it.
             return;
         }
 
-        if (_incoming?.Index <= (ulong)snapshot.Index.Value)
+        if (_incomingSnapshot?.Index <= (ulong)snapshot.Index.Value)
         {
-            Forget(); // This one holds all of it.
+            DiscardIncomingSnapshot(); // This one holds all of it.
         }
 
-        _snapshots.Save((ulong)snapshot.Index.Value, (ulong)snapshot.Term.Value, writer => snapshot.Image.Write(piece =>
+        _snapshots.Save((ulong)snapshot.Index.Value, (ulong)snapshot.Term.Value, writer => snapshot.State.Write(chunk =>
             {
                 stop.ThrowIfCancellationRequested();
-                writer.Write(piece);
+                writer.Write(chunk);
             }));
     }
 
-    /// <summary>Opens the newest snapshot for <see cref="ReadPart"/>, and says which one it is.</summary>
+    /// <summary>Opens the newest snapshot for <see cref="ReadSnapshotPart"/>, and says which one it is.</summary>
     public SnapshotPart OpenSnapshot()
     {
         CloseSnapshot();
-        _open = _snapshots.TryOpenNewest()
+        _openSnapshot = _snapshots.TryOpenLatest()
             ?? throw new MemberInvariantException("A snapshot is asked for before there is one.");
-        return PartOf(_open.Info, offset: 0, default);
+        return CreateSnapshotPart(_openSnapshot.Info, offset: 0, default);
     }
 
     /// <summary>Reads a part of the open snapshot.</summary>
-    public SnapshotPart ReadPart(long offset)
+    public SnapshotPart ReadSnapshotPart(long offset)
     {
-        var open = _open ?? throw new MemberInvariantException("A part of a snapshot is asked for, and none is open.");
-        var bytes = new byte[Math.Min(_partBytes, open.Info.Length - offset)];
-        open.Read(offset, bytes);
-        return PartOf(open.Info, offset, bytes);
+        var reader = _openSnapshot
+            ?? throw new MemberInvariantException("A part of a snapshot is asked for, and none is open.");
+        var bytes = new byte[Math.Min(_partBytes, reader.Info.Length - offset)];
+        reader.Read(offset, bytes);
+        return CreateSnapshotPart(reader.Info, offset, bytes);
     }
 
     public void CloseSnapshot()
     {
-        _open?.Dispose();
-        _open = null;
+        _openSnapshot?.Dispose();
+        _openSnapshot = null;
     }
 
     /// <summary>Reads the newest snapshot from its beginning to its end.</summary>
@@ -239,9 +256,9 @@ public sealed class MemberStorage : IDisposable
         var next = OpenSnapshot();
         try
         {
-            while (next.End < next.Total)
+            while (next.EndOffset < next.TotalBytes)
             {
-                next = ReadPart(next.End);
+                next = ReadSnapshotPart(next.EndOffset);
                 yield return next;
             }
         }
@@ -255,84 +272,91 @@ public sealed class MemberStorage : IDisposable
     /// Takes the next part of a snapshot of the leader. False: it belongs to one that is of no use any more.
     /// </summary>
     /// <param name="state">With the last part, which makes the snapshot durable: its state.</param>
-    public bool TryTake(SnapshotPart part, out OrdoState? state, CancellationToken stop = default)
+    public bool TryWriteSnapshotPart(SnapshotPart part, out OrdoState? state, CancellationToken stop = default)
     {
         stop.ThrowIfCancellationRequested();
         state = null;
-        if (part.Offset == 0 || IsCovered(part.Index))
+        if (part.Offset == 0 || IsCoveredBySnapshot(part.Index))
         {
-            Forget();
+            DiscardIncomingSnapshot();
         }
 
-        if (part.Total == 0 || IsCovered(part.Index) || (part.Offset > 0 && _incoming?.End != part.Offset))
+        if (
+            part.TotalBytes == 0
+            || IsCoveredBySnapshot(part.Index)
+            || (part.Offset > 0 && _incomingSnapshot?.NextOffset != part.Offset)
+        )
         {
             return false;
         }
 
         try
         {
-            _incoming ??= new IncomingSnapshot(_snapshots.Begin((ulong)part.Index.Value, (ulong)part.Term.Value));
-            state = _incoming.Take(part);
-            _incoming = state is null ? _incoming : null;
+            _incomingSnapshot ??= new IncomingSnapshot(
+                _snapshots.CreateWriter((ulong)part.Index.Value, (ulong)part.Term.Value)
+            );
+            state = _incomingSnapshot.WritePart(part);
+            _incomingSnapshot = state is null ? _incomingSnapshot : null;
             return true;
         }
         catch
         {
-            Forget();
+            DiscardIncomingSnapshot();
             throw;
         }
     }
 
     public void Dispose()
     {
-        Forget();
+        DiscardIncomingSnapshot();
         CloseSnapshot();
-        _again?.Dispose();
+        _scrubProgress?.Dispose();
         _log.Dispose();
     }
 
-    private void Forget()
+    private void DiscardIncomingSnapshot()
     {
-        _incoming?.Dispose();
-        _incoming = null;
+        _incomingSnapshot?.Dispose();
+        _incomingSnapshot = null;
     }
 
-    private static SnapshotPart PartOf(SnapshotInfo snapshot, long offset, ReadOnlyMemory<byte> bytes) =>
+    private static SnapshotPart CreateSnapshotPart(SnapshotInfo snapshot, long offset, ReadOnlyMemory<byte> bytes) =>
         new(new LogIndex((long)snapshot.Index), new Term((long)snapshot.Term), offset, snapshot.Length, bytes);
 
     /// <summary>The state of the newest snapshot, or that of the beginning.</summary>
     private OrdoState ReadState()
     {
-        using var reader = _snapshots.TryOpenNewest();
+        using var reader = _snapshots.TryOpenLatest();
         if (reader is null)
         {
             return new OrdoState();
         }
 
-        var state = new StateLoader();
+        var loader = new StateSnapshotLoader();
         var bytes = new byte[_partBytes];
         for (var offset = 0L; offset < reader.Info.Length; )
         {
             var count = reader.Read(offset, bytes);
-            state.Feed(bytes.AsSpan(0, count));
+            loader.Append(bytes.AsSpan(0, count));
             offset += count;
         }
 
-        return state.Finish();
+        return loader.Finish();
     }
 
-    private bool IsCovered(LogIndex index) => _snapshots.Newest is { } newest && newest.Index >= (ulong)index.Value;
+    private bool IsCoveredBySnapshot(LogIndex index) =>
+        _snapshots.Latest is { } newest && newest.Index >= (ulong)index.Value;
 
-    private void Note(ulong generation, LogRecord record)
+    private void TrackRecord(ulong segmentGeneration, LogRecord record)
     {
-        var last = record.Batch.Previous + record.Batch.Entries.Length;
-        if (_newest.Generation != 0 && _newest.Generation != generation)
+        var last = record.Batch.PrevLogIndex + record.Batch.Entries.Length;
+        if (_currentSegment.SegmentGeneration != 0 && _currentSegment.SegmentGeneration != segmentGeneration)
         {
-            _segments.Enqueue(_newest);
-            _newest = default;
+            _segments.Enqueue(_currentSegment);
+            _currentSegment = default;
         }
 
-        _newest = (generation, LogIndex.Max(_newest.Last, last));
-        _last = record;
+        _currentSegment = (segmentGeneration, LogIndex.Max(_currentSegment.LastIndex, last));
+        _lastRecord = record;
     }
 }

@@ -8,7 +8,7 @@ namespace Ordo.Replication;
 /// the capacity of every member, so a member that is down never returns to a state that it cannot hold.
 /// </remarks>
 /// <param name="capacity">The largest quotas that this member can honor.</param>
-internal sealed class QuotaProposer(Quotas capacity) : ICommandCaller
+internal sealed class QuotaProposer(Quotas capacity) : ICommandCallback
 {
     private bool _isPending;
     private Quotas? _lastSmallest;
@@ -16,7 +16,7 @@ internal sealed class QuotaProposer(Quotas capacity) : ICommandCaller
     /// <summary>Returns the command to propose, or null. Its outcome must be reported to this object.</summary>
     /// <param name="current">The quotas in this member's state.</param>
     /// <param name="smallest">The smallest capacity among all members, or null if it is not known.</param>
-    public SetQuotasCommand? Next(Quotas current, Quotas? smallest)
+    public SetQuotasCommand? GetNextCommand(Quotas current, Quotas? smallest)
     {
         if (_isPending)
         {
@@ -26,7 +26,7 @@ internal sealed class QuotaProposer(Quotas capacity) : ICommandCaller
         if (Quotas.Min(current, capacity) != current)
         {
             _isPending = true;
-            return new SetQuotasCommand(capacity, OnlyLower: true);
+            return new SetQuotasCommand(capacity, OnlyIfLower: true);
         }
 
         // Each value is considered once. Otherwise a member with outdated information would keep raising the quotas
@@ -41,9 +41,9 @@ internal sealed class QuotaProposer(Quotas capacity) : ICommandCaller
         return _isPending ? new SetQuotasCommand(target) : null;
     }
 
-    public void Done(in CommandResult result) => _isPending = false;
+    public void OnCompleted(in CommandResult result) => _isPending = false;
 
-    public void Failed(in Failure failure)
+    public void OnFailed(in Failure failure)
     {
         _isPending = false;
         _lastSmallest = null;

@@ -6,25 +6,27 @@ namespace Ordo.Replication;
 /// <summary>
 /// The linearizable reads of this member's clients, run once the state has reached the index that a barrier gave.
 /// </summary>
-internal sealed class ReadQueue(ulong boot, MemberOptions options)
+internal sealed class ReadQueue(ulong incarnation, MemberOptions options)
 {
     private const int MaxBarriers = 2; // One on its way and one behind it keep the line busy; more would only split the batches.
 
-    private readonly List<Group> _asked = [];
+    private readonly List<ReadBatch> _inFlight = [];
     private readonly PriorityQueue<ReadInput, long> _confirmed = new();
-    private List<ReadInput> _gathered = []; // A read joins only a barrier that is asked for after it came.
+    private List<ReadInput> _waiting = []; // A read joins only a barrier that is asked for after it came.
 
     // An answer to a barrier of an earlier life of this member must not pass one of this life: tickets start with the
     // boot number.
-    private long _ticket = (long)(boot << 32);
-    private Instant _nextDeadline = Instant.Forever;
+    private long _ticket = (long)(incarnation << 32);
+    private Instant _nextDeadline = Instant.DistantFuture;
 
-    private sealed record Group(long Ticket, List<ReadInput> Reads, Instant AskedAt);
+    private sealed record ReadBatch(long Ticket, List<ReadInput> Reads, Instant RequestedAt);
 
     public int Count { get; private set; }
 
     public Instant NextTimer =>
-        _asked.Count > 0 ? Instant.Min(_nextDeadline, _asked[0].AskedAt + options.ResendAfter) : _nextDeadline;
+        _inFlight.Count > 0
+            ? Instant.Min(_nextDeadline, _inFlight[0].RequestedAt + options.ResendTimeout)
+            : _nextDeadline;
 
     public bool TryAdd(ReadInput read)
     {
@@ -34,64 +36,65 @@ internal sealed class ReadQueue(ulong boot, MemberOptions options)
         }
 
         Count++;
-        _gathered.Add(read);
+        _waiting.Add(read);
         _nextDeadline = Instant.Min(_nextDeadline, read.Deadline);
         return true;
     }
 
-    public bool CanAsk(RaftMachine order) => _gathered.Count > 0 && _asked.Count < MaxBarriers && !order.Leader.IsNone;
+    public bool CanRequestBarrier(RaftMachine raft) =>
+        _waiting.Count > 0 && _inFlight.Count < MaxBarriers && !raft.Leader.IsNone;
 
     /// <summary>Asks for a barrier for what gathered, if somebody leads.</summary>
-    public void Ask(RaftMachine order, Instant now)
+    public void RequestBarrier(RaftMachine raft, Instant now)
     {
-        if (!CanAsk(order))
+        if (!CanRequestBarrier(raft))
         {
             return;
         }
 
-        _asked.Add(new Group(++_ticket, _gathered, now));
-        _gathered = [];
-        order.Barrier(_ticket);
+        _inFlight.Add(new ReadBatch(++_ticket, _waiting, now));
+        _waiting = [];
+        raft.RequestReadBarrier(_ticket);
     }
 
-    public void Passed(long ticket, LogIndex index)
+    public void OnBarrierConfirmed(long ticket, LogIndex index)
     {
-        if (Remove(ticket) is not { } group)
+        if (Remove(ticket) is not { } batch)
         {
             return;
         }
 
-        foreach (var read in group.Reads)
+        foreach (var read in batch.Reads)
         {
             _confirmed.Enqueue(read, index.Value);
         }
     }
 
     /// <summary>A barrier will never hold: its reads join the next one.</summary>
-    public void FailedBarrier(long ticket)
+    public void OnBarrierFailed(long ticket)
     {
-        if (Remove(ticket) is { } group)
+        if (Remove(ticket) is { } batch)
         {
-            _gathered.AddRange(group.Reads);
+            _waiting.AddRange(batch.Reads);
         }
     }
 
     /// <summary>The state has reached an index: reads confirmed up to it are run.</summary>
-    public void Applied(LogIndex index, MemberEffects effects)
+    public void OnApplied(LogIndex index, MemberEffects effects)
     {
-        while (_confirmed.TryPeek(out _, out var needed) && needed <= index.Value)
+        while (_confirmed.TryPeek(out _, out var readIndex) && readIndex <= index.Value)
         {
             Count--;
-            effects.Reads.Add(_confirmed.Dequeue().Caller);
+            effects.Reads.Add(_confirmed.Dequeue().Callback);
         }
     }
 
     /// <summary>Lets deadlines pass, and asks again for barriers that got lost.</summary>
-    public void Expire(Instant now, MemberEffects effects)
+    public void CheckTimeouts(Instant now, MemberEffects effects)
     {
-        while (_asked.Count > 0 && now >= _asked[0].AskedAt + options.ResendAfter)
+        while (_inFlight.Count > 0 && now >= _inFlight[0].RequestedAt + options.ResendTimeout)
         {
-            FailedBarrier(_asked[0].Ticket);
+            OnBarrierFailed(_inFlight[0].Ticket);
         }
 
         if (now < _nextDeadline)
@@ -99,25 +102,25 @@ internal sealed class ReadQueue(ulong boot, MemberOptions options)
             return;
         }
 
-        _nextDeadline = Instant.Forever;
-        ExpireIn(_gathered, now, effects);
-        foreach (var group in _asked)
+        _nextDeadline = Instant.DistantFuture;
+        RemoveExpired(_waiting, now, effects);
+        foreach (var batch in _inFlight)
         {
-            ExpireIn(group.Reads, now, effects);
+            RemoveExpired(batch.Reads, now, effects);
         }
 
         ExpireConfirmed(now, effects);
     }
 
-    public void Abandon(MemberEffects effects)
+    public void FailAll(MemberEffects effects)
     {
         foreach (
-            var read in _gathered
-                .Concat(_asked.SelectMany(group => group.Reads))
+            var read in _waiting
+                .Concat(_inFlight.SelectMany(batch => batch.Reads))
                 .Concat(_confirmed.UnorderedItems.Select(item => item.Element))
         )
         {
-            effects.ReadFailures.Add((read.Caller, new Failure(FailureKind.NotDone, Member.Stopping)));
+            effects.ReadFailures.Add((read.Callback, new Failure(FailureKind.Unavailable, Member.StoppingMessage)));
         }
     }
 
@@ -127,17 +130,17 @@ internal sealed class ReadQueue(ulong boot, MemberOptions options)
         _confirmed.Clear();
         foreach (var (read, index) in entries)
         {
-            if (!ExpireOne(read, now, effects))
+            if (!TryExpire(read, now, effects))
             {
                 _confirmed.Enqueue(read, index);
             }
         }
     }
 
-    private void ExpireIn(List<ReadInput> reads, Instant now, MemberEffects effects) =>
-        reads.RemoveAll(read => ExpireOne(read, now, effects));
+    private void RemoveExpired(List<ReadInput> reads, Instant now, MemberEffects effects) =>
+        reads.RemoveAll(read => TryExpire(read, now, effects));
 
-    private bool ExpireOne(ReadInput read, Instant now, MemberEffects effects)
+    private bool TryExpire(ReadInput read, Instant now, MemberEffects effects)
     {
         if (read.Deadline > now)
         {
@@ -148,9 +151,9 @@ internal sealed class ReadQueue(ulong boot, MemberOptions options)
         Count--;
         effects.ReadFailures.Add(
             (
-                read.Caller,
+                read.Callback,
                 new Failure(
-                    FailureKind.NotDone,
+                    FailureKind.Unavailable,
                     "No majority confirmed the read before the deadline. Retry, or read what this member has: with the level local."
                 )
             )
@@ -158,16 +161,16 @@ internal sealed class ReadQueue(ulong boot, MemberOptions options)
         return true;
     }
 
-    private Group? Remove(long ticket)
+    private ReadBatch? Remove(long ticket)
     {
-        var place = _asked.FindIndex(group => group.Ticket == ticket);
-        if (place < 0)
+        var index = _inFlight.FindIndex(batch => batch.Ticket == ticket);
+        if (index < 0)
         {
             return null;
         }
 
-        var group = _asked[place];
-        _asked.RemoveAt(place);
-        return group;
+        var batch = _inFlight[index];
+        _inFlight.RemoveAt(index);
+        return batch;
     }
 }

@@ -9,21 +9,21 @@ namespace Ordo.Server;
 /// and nothing of it counts: only <see cref="SealAsync"/> makes it a checkpoint.</remarks>
 internal sealed class CheckpointUpload(MemberHost member, Principal principal, string topic, TimeSpan deadline)
 {
-    private readonly ulong _id = BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong)));
-    private readonly byte[] _part = new byte[TopicRules.MaxPartBytes];
-    private int _length;
-    private int _parts;
+    private readonly ulong _uploadId = BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong)));
+    private readonly byte[] _buffer = new byte[TopicRules.MaxCheckpointPartBytes];
+    private int _bufferedBytes;
+    private int _partCount;
 
-    public async Task<CommandOutcome> AddAsync(ReadOnlyMemory<byte> data)
+    public async Task<CommandOutcome> AppendAsync(ReadOnlyMemory<byte> data)
     {
         var outcome = new CommandOutcome(new CommandResult { Status = CommandStatus.Ok }, Failure: null);
-        while (!data.IsEmpty && IsGood(outcome))
+        while (!data.IsEmpty && IsSuccess(outcome))
         {
-            var taken = Math.Min(data.Length, _part.Length - _length);
-            data[..taken].CopyTo(_part.AsMemory(_length));
-            data = data[taken..];
-            _length += taken;
-            if (_length == _part.Length)
+            var count = Math.Min(data.Length, _buffer.Length - _bufferedBytes);
+            data[..count].CopyTo(_buffer.AsMemory(_bufferedBytes));
+            data = data[count..];
+            _bufferedBytes += count;
+            if (_bufferedBytes == _buffer.Length)
             {
                 outcome = await SubmitPartAsync();
             }
@@ -35,10 +35,10 @@ internal sealed class CheckpointUpload(MemberHost member, Principal principal, s
     /// <summary>Makes what was added the state that stands for all messages up to an offset.</summary>
     public async Task<CommandOutcome> SealAsync(long offset, ulong topicId)
     {
-        if (_length > 0 || _parts == 0)
+        if (_bufferedBytes > 0 || _partCount == 0)
         {
             var last = await SubmitPartAsync();
-            if (!IsGood(last))
+            if (!IsSuccess(last))
             {
                 return last;
             }
@@ -46,19 +46,19 @@ internal sealed class CheckpointUpload(MemberHost member, Principal principal, s
 
         return await member.SubmitAsync(
             principal,
-            new SealCheckpointCommand(topic, _id, _parts, offset, topicId),
+            new SealCheckpointCommand(topic, _uploadId, _partCount, offset, topicId),
             session: null,
             deadline
         );
     }
 
-    public static bool IsGood(in CommandOutcome outcome) =>
+    public static bool IsSuccess(in CommandOutcome outcome) =>
         outcome is { Failure: null, Result.Status: CommandStatus.Ok };
 
     private async Task<CommandOutcome> SubmitPartAsync()
     {
-        var part = new CheckpointPartCommand(topic, _id, _parts, _part.AsMemory(0, _length));
-        (_length, _parts) = (0, _parts + 1);
+        var part = new CheckpointPartCommand(topic, _uploadId, _partCount, _buffer.AsMemory(0, _bufferedBytes));
+        (_bufferedBytes, _partCount) = (0, _partCount + 1);
         return await member.SubmitAsync(principal, part, session: null, deadline);
     }
 }

@@ -24,14 +24,14 @@ internal sealed class LogLineFormatter(TimeProvider time) : ConsoleFormatter(For
             text = $"{logEntry.Category}[{logEntry.EventId.Id}] {text}";
         }
 
-        var more = logEntry.Exception is null ? "" : $" {logEntry.Exception}";
+        var exceptionText = logEntry.Exception is null ? "" : $" {logEntry.Exception}";
         textWriter.Write(time.GetUtcNow().ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z' ", CultureInfo.InvariantCulture));
-        textWriter.Write(WordOf(logEntry.LogLevel));
+        textWriter.Write(GetLevelLabel(logEntry.LogLevel));
         textWriter.Write(": ");
-        textWriter.WriteLine(PlainLine.Of(text + more));
+        textWriter.WriteLine(LineSanitizer.Sanitize(text + exceptionText));
     }
 
-    private static string WordOf(LogLevel level) =>
+    private static string GetLevelLabel(LogLevel level) =>
         level switch
         {
             LogLevel.Trace => "trce",

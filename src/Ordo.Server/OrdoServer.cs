@@ -13,21 +13,21 @@ namespace Ordo.Server;
 internal sealed class OrdoServer : IAsyncDisposable
 {
     private readonly MemberHost _host;
-    private readonly MemberPorts _ports;
-    private readonly string _firstAdmin;
+    private readonly MemberWebHost _webHost;
+    private readonly string _firstAdminToken;
 
-    private OrdoServer(MemberHost host, MemberPorts ports, string firstAdmin) =>
-        (_host, _ports, _firstAdmin) = (host, ports, firstAdmin);
+    private OrdoServer(MemberHost host, MemberWebHost webHost, string firstAdminToken) =>
+        (_host, _webHost, _firstAdminToken) = (host, webHost, firstAdminToken);
 
     /// <summary>
     /// Completes when the member takes requests, though a leader may be unknown still; never, if it ends before.
     /// </summary>
-    public Task Running => _host.Running;
+    public Task Started => _host.Started;
 
     /// <summary>
     /// Completes when the member has stopped: with null when it was asked to, else with one line that says why.
     /// </summary>
-    public Task<string?> Ended => _host.Ended;
+    public Task<string?> Stopped => _host.Stopped;
 
     /// <summary>
     /// Opens the member's directory and prepares the ports; nothing listens before <see cref="StartAsync"/>.
@@ -35,25 +35,32 @@ internal sealed class OrdoServer : IAsyncDisposable
     /// <exception cref="ServerStartException">
     /// The directory, the certificate or the address to listen at cannot be used.
     /// </exception>
-    public static OrdoServer Build(OrdoMemberOptions options, ILoggerFactory loggers) =>
-        Build(options, loggers, _ => { });
+    public static OrdoServer Build(OrdoMemberOptions options, ILoggerFactory loggerFactory) =>
+        Build(options, loggerFactory, _ => { });
 
     /// <summary>The same, with another server than Kestrel for tests.</summary>
     internal static OrdoServer Build(
         OrdoMemberOptions options,
-        ILoggerFactory loggers,
+        ILoggerFactory loggerFactory,
         Action<IWebHostBuilder> configure
     )
     {
-        var address = Ports.AddressOf(options);
-        options = options with { Certificate = ServerCertificate.Load(options.Tls, loggers) };
-        var host = MemberOpening.Open(options, loggers);
+        var address = KestrelSetup.ResolveListenAddress(options);
+        options = options with { Certificate = ServerCertificate.Load(options.Tls, loggerFactory) };
+        var host = MemberHostFactory.Open(options, loggerFactory);
         try
         {
             return new OrdoServer(
                 host,
-                MemberPorts.Build(host, options, address, loggers, configure, Collector.EndpointOf(options)),
-                options.FirstAdmin
+                MemberWebHost.Build(
+                    host,
+                    options,
+                    address,
+                    loggerFactory,
+                    configure,
+                    OtlpConfiguration.GetEndpoint(options)
+                ),
+                options.FirstAdminToken
             );
         }
         catch
@@ -67,7 +74,7 @@ internal sealed class OrdoServer : IAsyncDisposable
     internal MemberHost Host => _host;
 
     /// <summary>The services of the host, for tests.</summary>
-    internal IServiceProvider Services => _ports.Services;
+    internal IServiceProvider Services => _webHost.Services;
 
     /// <summary>Listens, and starts the member.</summary>
     /// <exception cref="ServerStartException">
@@ -75,9 +82,9 @@ internal sealed class OrdoServer : IAsyncDisposable
     /// </exception>
     public async Task StartAsync(CancellationToken cancellation = default)
     {
-        await _ports.StartAsync(cancellation);
+        await _webHost.StartAsync(cancellation);
         _host.Start();
-        _ = Exposure.OrderFirstAdminAsync(_host, _firstAdmin);
+        _ = StartupSecurity.ProposeFirstAdminAsync(_host, _firstAdminToken);
     }
 
     /// <summary>
@@ -85,19 +92,20 @@ internal sealed class OrdoServer : IAsyncDisposable
     /// </summary>
     public async Task StopAsync()
     {
-        _ports.EndStreams();
+        _webHost.EndStreams();
         await _host.StopAsync();
-        await _ports.StopAsync();
+        await _webHost.StopAsync();
     }
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
         await StopAsync();
-        await _ports.DisposeAsync();
+        await _webHost.DisposeAsync();
         await _host.DisposeAsync();
     }
 }
 
 /// <summary>A member's process cannot start; the message is one line and says what to do.</summary>
-public sealed class ServerStartException(string message, Exception? cause = null) : Exception(message, cause);
+public sealed class ServerStartException(string message, Exception? innerException = null)
+    : Exception(message, innerException);

@@ -17,86 +17,90 @@ internal sealed partial class PortLimits : IDisposable
     private const int HeapBytesPerConnection = 512 * 1024;
 
     private const int MaxPeerConnections = 1024; // Every member dials one; more come from members that dial again, or from strangers.
-    private const int LeastWaiting = 64; // A port with few connections takes a burst of new ones, which say nothing for a moment.
+    private const int MinPendingConnections = 64; // A port with few connections takes a burst of new ones, which say nothing for a moment.
 
-    private static readonly Lock Counting = new();
-    private static int _members;
-    private static volatile int _parts = 1; // The most members at once so far: one that starts again finds its part as it was.
-    private bool _left;
+    private static readonly Lock MemberCountLock = new();
+    private static int _memberCount;
+    private static volatile int _peakMemberCount = 1; // The most members at once so far: one that starts again finds its part as it was.
+    private bool _isDisposed;
 
-    public PortLimits(OrdoMemberOptions options, ILoggerFactory loggers, OpenFiles files)
+    public PortLimits(OrdoMemberOptions options, ILoggerFactory loggerFactory, FileDescriptorBudget budget)
     {
-        files.ExpectEnough();
-        var log = loggers.CreateLogger<ConnectionLimit>();
-        if (Join() && files.ApiConnections(members: 1) is var room && room < options.MaxConnections)
+        budget.EnsureSufficient();
+        var log = loggerFactory.CreateLogger<ConnectionLimiter>();
+        if (
+            RegisterMember()
+            && budget.GetMaxApiConnections(memberCount: 1) is var available
+            && available < options.MaxConnections
+        )
         {
-            LogLowered(log, files.Limit, room, options.MaxConnections);
+            LogConnectionLimitLowered(log, budget.Limit, available, options.MaxConnections);
         }
 
         var maxConnections = (int)
-            Math.Clamp(options.EffectiveMemoryBytes / HeapBytesPerConnection, LeastWaiting, int.MaxValue);
+            Math.Clamp(options.EffectiveMemoryBytes / HeapBytesPerConnection, MinPendingConnections, int.MaxValue);
         maxConnections = Math.Min(maxConnections, options.MaxConnections);
-        Api = new ConnectionLimit(
+        ApiLimiter = new ConnectionLimiter(
             "API",
-            MostClients,
+            GetMaxApiConnections,
             "Have clients reuse connections, or raise requests:maxConnections and the limit of open files (ulimit -n). Each also needs 512 KiB of heap.",
             log,
             TimeProvider.System
         );
-        Waiting = new ConnectionLimit(
+        PendingLimiter = new ConnectionLimiter(
             "API",
-            () => Math.Max(LeastWaiting, MostClients() / 2),
+            () => Math.Max(MinPendingConnections, GetMaxApiConnections() / 2),
             "Something connects and sends nothing.",
             log,
             TimeProvider.System,
             "connections that have sent nothing yet"
         );
-        Peers = new ConnectionLimit(
+        PeerLimiter = new ConnectionLimiter(
             "peer",
-            () => Math.Min(MaxPeerConnections, files.PeerConnections(_parts)),
+            () => Math.Min(MaxPeerConnections, budget.GetMaxPeerConnections(_peakMemberCount)),
             "Only members should reach it.",
             log,
             TimeProvider.System
         );
 
-        int MostClients() => Math.Min(maxConnections, files.ApiConnections(_parts));
+        int GetMaxApiConnections() => Math.Min(maxConnections, budget.GetMaxApiConnections(_peakMemberCount));
     }
 
-    public long Refused => Api.Refused + Waiting.Refused + Peers.Refused;
+    public long RejectedCount => ApiLimiter.RejectedCount + PendingLimiter.RejectedCount + PeerLimiter.RejectedCount;
 
-    public ConnectionLimit Api { get; }
+    public ConnectionLimiter ApiLimiter { get; }
 
     /// <summary>
     /// Connections to the API port that have sent nothing yet: half of all at most, so that they never fill the port.
     /// </summary>
-    public ConnectionLimit Waiting { get; }
+    public ConnectionLimiter PendingLimiter { get; }
 
-    public ConnectionLimit Peers { get; }
+    public ConnectionLimiter PeerLimiter { get; }
 
     public void Dispose()
     {
-        lock (Counting)
+        lock (MemberCountLock)
         {
-            _members -= _left ? 0 : 1;
-            _left = true;
+            _memberCount -= _isDisposed ? 0 : 1;
+            _isDisposed = true;
         }
     }
 
     /// <summary>Counts the member in; true when it is the only one.</summary>
-    private static bool Join()
+    private static bool RegisterMember()
     {
-        lock (Counting)
+        lock (MemberCountLock)
         {
-            _members++;
-            _parts = Math.Max(_parts, _members);
-            return _members == 1;
+            _memberCount++;
+            _peakMemberCount = Math.Max(_peakMemberCount, _memberCount);
+            return _memberCount == 1;
         }
     }
 
     [LoggerMessage(
         EventId = 31,
         Level = LogLevel.Warning,
-        Message = "This process may have {Files} files open, which leaves {Room} connections to the API port, not the {Configured} of requests:maxConnections. To have more, raise the limit: ulimit -n, or LimitNOFILE= of systemd."
+        Message = "This process may have {Files} files open, which leaves {Available} connections to the API port, not the {Configured} of requests:maxConnections. To have more, raise the limit: ulimit -n, or LimitNOFILE= of systemd."
     )]
-    private static partial void LogLowered(ILogger log, int files, int room, int configured);
+    private static partial void LogConnectionLimitLowered(ILogger log, int files, int available, int configured);
 }

@@ -29,12 +29,12 @@ internal sealed partial class ServerCertificate
         (_files, _log, _time) = (files, log, time);
 
         // The version comes first, so that a change during the read causes a reload.
-        _loadedVersion = VersionOf(files);
-        _current = Read(files, time.GetUtcNow());
+        _loadedVersion = GetFilesVersion(files);
+        _current = LoadCertificates(files, time.GetUtcNow());
     }
 
     /// <summary>Whether members speak TLS to each other.</summary>
-    public bool HasAuthority => _files.Authority.Length > 0;
+    public bool HasCa => _files.Ca.Length > 0;
 
     /// <summary>
     /// The certificates for a new connection. If changed files cannot be loaded, the old certificates stay in use and
@@ -47,7 +47,7 @@ internal sealed partial class ServerCertificate
         {
             lock (_lock)
             {
-                var version = VersionOf(_files);
+                var version = GetFilesVersion(_files);
                 var failedRecently = version == _failedVersion && _time.GetElapsedTime(_failedAt) < RetryInterval;
                 if (version != _loadedVersion && !failedRecently)
                 {
@@ -60,65 +60,70 @@ internal sealed partial class ServerCertificate
     }
 
     /// <summary>Reads and checks the files; null when there are none, which is no TLS.</summary>
-    public static ServerCertificate? Load(TlsFiles files, ILoggerFactory loggers, TimeProvider? time = null) =>
+    public static ServerCertificate? Load(TlsFiles files, ILoggerFactory loggerFactory, TimeProvider? time = null) =>
         files.Certificate.Length == 0
             ? null
-            : new(files, loggers.CreateLogger<ServerCertificate>(), time ?? TimeProvider.System);
+            : new(files, loggerFactory.CreateLogger<ServerCertificate>(), time ?? TimeProvider.System);
 
     /// <summary>For Kestrel, which asks for each connection.</summary>
-    /// <param name="ofMembers">Whether only members may connect.</param>
-    public TlsHandshakeCallbackOptions ToOptions(bool ofMembers = false) =>
-        new() { OnConnection = _ => ValueTask.FromResult(Current.ForServer(fromMember: ofMembers)) };
+    /// <param name="membersOnly">Whether only members may connect.</param>
+    public TlsHandshakeCallbackOptions CreateHandshakeOptions(bool membersOnly = false) =>
+        new() { OnConnection = _ => ValueTask.FromResult(Current.CreateServerOptions(requireMember: membersOnly)) };
 
     private void Reload(string version)
     {
         try
         {
             // Handshakes in progress may still use the old certificate, so it is left to the garbage collector.
-            _current = Read(_files, _time.GetUtcNow());
+            _current = LoadCertificates(_files, _time.GetUtcNow());
             (_loadedVersion, _failedVersion) = (version, null);
-            LogRenewed(_files.Certificate);
+            LogReloaded(_files.Certificate);
         }
         catch (Exception failure) when (failure is ServerStartException or CryptographicException)
         {
             if (version != _failedVersion)
             {
-                LogNotRenewed(failure.Message);
+                LogReloadFailed(failure.Message);
             }
 
             (_failedVersion, _failedAt) = (version, _time.GetTimestamp());
         }
     }
 
-    private static MemberCertificates Read(TlsFiles files, DateTimeOffset now)
+    private static MemberCertificates LoadCertificates(TlsFiles files, DateTimeOffset now)
     {
-        var certificates = Read(Settings.TlsCertificate, files.Certificate);
-        var key = Read(Settings.TlsKey, files.Key);
+        var certificates = ReadFile(Settings.TlsCertificate, files.Certificate);
+        var key = ReadFile(Settings.TlsKey, files.Key);
         X509Certificate2Collection chain = [];
-        X509Certificate2Collection authority = [];
-        X509Certificate2? own = null;
+        X509Certificate2Collection caCertificates = [];
+        X509Certificate2? certificateWithKey = null;
         try
         {
-            Import(chain, Settings.TlsCertificate, files.Certificate, certificates);
+            ImportPem(chain, Settings.TlsCertificate, files.Certificate, certificates);
             using var leaf = chain[0];
             chain.RemoveAt(0);
-            ExpectSupportedKeyType(leaf, files);
-            var fault = key.Contains("ENCRYPTED", StringComparison.Ordinal)
+            EnsureSupportedKeyType(leaf, files);
+            var errorText = key.Contains("ENCRYPTED", StringComparison.Ordinal)
                 ? "no private key without a password"
                 : $"no private key in PEM that belongs to {Settings.TlsCertificate.Key}, '{files.Certificate}'";
-            Parse(Settings.TlsKey, files.Key, fault, () => own = PemCertificate.Parse(certificates, key));
-            ExpectValid(leaf, files, now);
-            if (files.Authority.Length > 0)
+            ParseOrThrow(Settings.TlsKey, files.Key, errorText, () =>
+                certificateWithKey = PemCertificate.Parse(certificates, key)
+            );
+            EnsureWithinValidityPeriod(leaf, files, now);
+            if (files.Ca.Length > 0)
             {
-                Import(authority, Settings.TlsAuthority, files.Authority, Read(Settings.TlsAuthority, files.Authority));
+                ImportPem(caCertificates, Settings.TlsCa, files.Ca, ReadFile(Settings.TlsCa, files.Ca));
             }
 
-            return new MemberCertificates(SslStreamCertificateContext.Create(own!, chain, offline: true), authority);
+            return new MemberCertificates(
+                SslStreamCertificateContext.Create(certificateWithKey!, chain, offline: true),
+                caCertificates
+            );
         }
         catch
         {
-            own?.Dispose();
-            foreach (var certificate in chain.Concat(authority))
+            certificateWithKey?.Dispose();
+            foreach (var certificate in chain.Concat(caCertificates))
             {
                 certificate.Dispose();
             }
@@ -127,21 +132,21 @@ internal sealed partial class ServerCertificate
         }
     }
 
-    private static void Import(X509Certificate2Collection into, Setting setting, string path, string pem)
+    private static void ImportPem(X509Certificate2Collection collection, Setting setting, string path, string pem)
     {
-        Parse(setting, path, "no certificate in PEM", () => into.ImportFromPem(pem));
-        if (into.Count == 0)
+        ParseOrThrow(setting, path, "no certificate in PEM", () => collection.ImportFromPem(pem));
+        if (collection.Count == 0)
         {
-            throw Wrong(setting, path, "it holds no certificate in PEM.");
+            throw CreateFileException(setting, path, "it holds no certificate in PEM.");
         }
     }
 
     /// <summary>Returns a text that changes whenever one of the files does.</summary>
-    private static string VersionOf(TlsFiles files) =>
-        $"{WriteTimeOf(files.Certificate)} {WriteTimeOf(files.Key)} {WriteTimeOf(files.Authority)}";
+    private static string GetFilesVersion(TlsFiles files) =>
+        $"{GetWriteTime(files.Certificate)} {GetWriteTime(files.Key)} {GetWriteTime(files.Ca)}";
 
     /// <summary>Follows links, because a mounted secret changes by its link. Returns 0 for no file.</summary>
-    private static long WriteTimeOf(string path)
+    private static long GetWriteTime(string path)
     {
         if (path.Length == 0)
         {
@@ -160,13 +165,13 @@ internal sealed partial class ServerCertificate
     }
 
     /// <summary>.NET cannot use Ed25519 or Ed448 keys for TLS, and reports them as if the key did not match.</summary>
-    private static void ExpectSupportedKeyType(X509Certificate2 leaf, TlsFiles files)
+    private static void EnsureSupportedKeyType(X509Certificate2 leaf, TlsFiles files)
     {
         const string ed25519 = "1.3.101.112"; // RFC 8410, section 3.
         const string ed448 = "1.3.101.113";
         if (leaf.GetKeyAlgorithm() is ed25519 or ed448)
         {
-            throw Wrong(
+            throw CreateFileException(
                 Settings.TlsCertificate,
                 files.Certificate,
                 "Ed25519 and Ed448 keys are not supported. Use a certificate with an RSA or ECDSA key."
@@ -174,20 +179,20 @@ internal sealed partial class ServerCertificate
         }
     }
 
-    private static void ExpectValid(X509Certificate2 leaf, TlsFiles files, DateTimeOffset now)
+    private static void EnsureWithinValidityPeriod(X509Certificate2 leaf, TlsFiles files, DateTimeOffset now)
     {
-        var (from, until) = (new DateTimeOffset(leaf.NotBefore), new DateTimeOffset(leaf.NotAfter));
-        if (now < from || now >= until)
+        var (notBefore, notAfter) = (new DateTimeOffset(leaf.NotBefore), new DateTimeOffset(leaf.NotAfter));
+        if (now < notBefore || now >= notAfter)
         {
-            throw Wrong(
+            throw CreateFileException(
                 Settings.TlsCertificate,
                 files.Certificate,
-                $"it is valid from {from:u} to {until:u}, and now is {now:u}."
+                $"it is valid from {notBefore:u} to {notAfter:u}, and now is {now:u}."
             );
         }
     }
 
-    private static string Read(Setting setting, string path)
+    private static string ReadFile(Setting setting, string path)
     {
         try
         {
@@ -195,7 +200,7 @@ internal sealed partial class ServerCertificate
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            throw Wrong(
+            throw CreateFileException(
                 setting,
                 path,
                 failure is FileNotFoundException or DirectoryNotFoundException
@@ -206,7 +211,7 @@ internal sealed partial class ServerCertificate
         }
     }
 
-    private static void Parse(Setting setting, string path, string fault, Action parse)
+    private static void ParseOrThrow(Setting setting, string path, string errorText, Action parse)
     {
         try
         {
@@ -214,24 +219,28 @@ internal sealed partial class ServerCertificate
         }
         catch (Exception failure) when (failure is CryptographicException or ArgumentException)
         {
-            throw Wrong(setting, path, $"it holds {fault}.", failure);
+            throw CreateFileException(setting, path, $"it holds {errorText}.", failure);
         }
     }
 
-    private static ServerStartException Wrong(Setting setting, string path, string what, Exception? cause = null) =>
-        new($"{setting.Key} is '{path}': {what}", cause ?? new CryptographicException(what));
+    private static ServerStartException CreateFileException(
+        Setting setting,
+        string path,
+        string reason,
+        Exception? cause = null
+    ) => new($"{setting.Key} is '{path}': {reason}", cause ?? new CryptographicException(reason));
 
     [LoggerMessage(
         EventId = 1,
         Level = LogLevel.Information,
         Message = "{Certificate} has changed, and counts for new connections."
     )]
-    private partial void LogRenewed(string certificate);
+    private partial void LogReloaded(string certificate);
 
     [LoggerMessage(
         EventId = 2,
         Level = LogLevel.Error,
         Message = "The certificates have changed, and the old ones are used further: {Reason}"
     )]
-    private partial void LogNotRenewed(string reason);
+    private partial void LogReloadFailed(string reason);
 }

@@ -12,11 +12,11 @@ internal static class ServerLogging
     /// <summary>
     /// Loggers for one or more members; changes of role are logged from <see cref="LogLevel.Warning"/> on.
     /// </summary>
-    public static ILoggerFactory Create(LogLevel least) =>
+    public static ILoggerFactory Create(LogLevel minLevel) =>
         LoggerFactory.Create(logging =>
         {
-            logging.SetMinimumLevel(least);
-            if (least == LogLevel.Warning)
+            logging.SetMinimumLevel(minLevel);
+            if (minLevel == LogLevel.Warning)
             {
                 logging.AddFilter("Ordo.Server.Runtime.MemberHost", LogLevel.Information);
             }

@@ -6,10 +6,10 @@ using Ordo.Server.Options;
 namespace Ordo.Server;
 
 /// <summary>Where a member listens.</summary>
-/// <param name="Member">Its number.</param>
-/// <param name="Api">Host and port of the API.</param>
-/// <param name="Peers">Host and port for the other members.</param>
-internal sealed record Listening(int Member, string Api, string Peers);
+/// <param name="MemberId">Its number.</param>
+/// <param name="ApiAddress">Host and port of the API.</param>
+/// <param name="PeerAddress">Host and port for the other members.</param>
+internal sealed record ListenAddresses(int MemberId, string ApiAddress, string PeerAddress);
 
 /// <summary>
 /// One member as a process: it runs until a signal asks it to stop, or until the member cannot go on.
@@ -17,75 +17,92 @@ internal sealed record Listening(int Member, string Api, string Peers);
 internal static class ServerProcess
 {
     /// <summary>How long the line that says where it listens waits: a start that fails at once says only why.</summary>
-    private static readonly TimeSpan StartLimit = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan StartupReportTimeout = TimeSpan.FromSeconds(1);
 
     /// <summary>Runs a member until SIGTERM, SIGHUP, Ctrl-C or <paramref name="stop"/>.</summary>
     /// <param name="options">The configuration of the member.</param>
-    /// <param name="listens">Is told where the member listens, once it does.</param>
+    /// <param name="onListening">Is told where the member listens, once it does.</param>
     /// <param name="stop">
     /// Asks it to stop. Whoever gives one decides about Ctrl-C, which a terminal sends to that process too.
     /// </param>
     /// <returns>The exit code: 0 after a stop, 1 after one line on stderr.</returns>
-    public static async Task<int> RunAsync(OrdoMemberOptions options, Action<Listening> listens, CancellationToken stop)
+    public static async Task<int> RunAsync(
+        OrdoMemberOptions options,
+        Action<ListenAddresses> onListening,
+        CancellationToken stop
+    )
     {
         // The loggers are flushed by now, so the reason is the last line that the process prints.
-        var failure = await ServeAsync(options, listens, stop);
-        return failure is null ? 0 : Fail(options, failure);
+        var failure = await ServeAsync(options, onListening, stop);
+        return failure is null ? 0 : ReportFailure(options, failure);
     }
 
     /// <returns>Why the member failed, or null after a requested stop.</returns>
     private static async Task<string?> ServeAsync(
         OrdoMemberOptions options,
-        Action<Listening> listens,
+        Action<ListenAddresses> onListening,
         CancellationToken stop
     )
     {
-        using var loggers = ServerLogging.Create(options.LogLevel);
-        var asked = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, Ask);
-        using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, stop.CanBeCanceled ? Ignore : Ask);
-        using var hangUp = PosixSignalRegistration.Create(PosixSignal.SIGHUP, Ask);
-        await using var told = stop.Register(() => asked.TrySetResult());
+        using var loggerFactory = ServerLogging.Create(options.LogLevel);
+        var stopRequested = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, RequestStop);
+        using var interrupt = PosixSignalRegistration.Create(
+            PosixSignal.SIGINT,
+            stop.CanBeCanceled ? IgnoreSignal : RequestStop
+        );
+        using var hangUp = PosixSignalRegistration.Create(PosixSignal.SIGHUP, RequestStop);
+        await using var stopRegistration = stop.Register(() => stopRequested.TrySetResult());
         try
         {
-            await using var traces = TraceExport.Start(options);
-            await using var server = OrdoServer.Build(options, loggers);
+            await using var traces = TraceExporter.Start(options);
+            await using var server = OrdoServer.Build(options, loggerFactory);
             await server.StartAsync(CancellationToken.None); // A start is short; the stop follows it.
-            await TellWhereAsync(options, server, listens);
+            await ReportListenAddressesAsync(options, server, onListening);
 
-            await Task.WhenAny(asked.Task, server.Ended);
+            await Task.WhenAny(stopRequested.Task, server.Stopped);
             await server.StopAsync();
-            return await server.Ended;
+            return await server.Stopped;
         }
         catch (ServerStartException failure)
         {
             return failure.Message;
         }
 
-        void Ask(PosixSignalContext signal) => signal.Cancel = asked.TrySetResult(); // A second signal ends the process at once.
+        void RequestStop(PosixSignalContext signal) => signal.Cancel = stopRequested.TrySetResult(); // A second signal ends the process at once.
 
-        static void Ignore(PosixSignalContext signal) => signal.Cancel = true; // Whoever gave a token may want the member a moment longer.
+        static void IgnoreSignal(PosixSignalContext signal) => signal.Cancel = true; // Whoever gave a token may want the member a moment longer.
     }
 
     /// <summary>Says where the member listens, which it does although it may be waiting for the others.</summary>
-    private static async Task TellWhereAsync(OrdoMemberOptions options, OrdoServer server, Action<Listening> listens)
+    private static async Task ReportListenAddressesAsync(
+        OrdoMemberOptions options,
+        OrdoServer server,
+        Action<ListenAddresses> onListening
+    )
     {
-        await Task.WhenAny(server.Running, server.Ended, Task.Delay(StartLimit));
-        if (!server.Ended.IsCompleted)
+        await Task.WhenAny(server.Started, server.Stopped, Task.Delay(StartupReportTimeout));
+        if (!server.Stopped.IsCompleted)
         {
-            var host = Ports.HostOf(
-                options.Listen.Length > 0 ? options.Self with { Address = options.Listen } : options.Self
+            var host = KestrelSetup.FormatHost(
+                options.ListenAddress.Length > 0 ? options.Self with { Address = options.ListenAddress } : options.Self
             );
-            listens(new Listening(options.Member, $"{host}:{options.Self.ApiPort}", $"{host}:{options.Self.PeerPort}"));
+            onListening(
+                new ListenAddresses(
+                    options.MemberId,
+                    $"{host}:{options.Self.ApiPort}",
+                    $"{host}:{options.Self.PeerPort}"
+                )
+            );
         }
     }
 
-    private static int Fail(OrdoMemberOptions options, string reason)
+    private static int ReportFailure(OrdoMemberOptions options, string reason)
     {
         // A reason may name the member itself.
-        var member = $"member {options.Member}";
+        var member = $"member {options.MemberId}";
         var line = reason.StartsWith(member + " ", StringComparison.OrdinalIgnoreCase) ? reason : $"{member}: {reason}";
-        Console.Error.WriteLine($"ordo: {PlainLine.Of(line)}");
+        Console.Error.WriteLine($"ordo: {LineSanitizer.Sanitize(line)}");
         return 1;
     }
 }

@@ -11,7 +11,7 @@ namespace Ordo.Server;
 internal sealed class TopicReader(
     IStateReader member,
     string topic,
-    TopicPlace from,
+    TopicCursor from,
     TimeSpan deadline,
     bool hasRead = false
 )
@@ -21,36 +21,36 @@ internal sealed class TopicReader(
     /// <summary>Whether a read from the start waits for a topic that does not exist yet.</summary>
     public bool WaitsForTopic { get; init; }
 
-    private TopicPlace _next = from;
+    private TopicCursor _next = from;
     private bool _hasRead = hasRead;
 
     /// <summary>The next messages, as soon as there are some; or why there will be none.</summary>
-    public async Task<ReadOutcome<TopicPage>> NextAsync(
+    public async Task<ReadOutcome<TopicPage>> ReadNextPageAsync(
         CancellationToken cancellation,
-        int limit = TopicTable.PageMessages
+        int limit = TopicTable.MaxPageMessages
     )
     {
         // The first read covers all that was acknowledged before. From then on this member's own state is never older
         // than what it gave.
-        var outcome = await member.ReadWhenAsync(
+        var outcome = await member.WaitForValueAsync(
             topic,
-            state => Read(state.Topics, limit),
+            state => ReadPage(state.Topics, limit),
             local: _hasRead,
             deadline,
             cancellation
         );
         if (outcome.Value is { } page)
         {
-            (_next, _hasRead) = (page.Next, true);
+            (_next, _hasRead) = (page.NextCursor, true);
         }
 
         return outcome;
     }
 
     /// <summary>Runs on the event loop, and again after each change of the topic while it returns null.</summary>
-    private TopicPage? Read(TopicTable topics, int limit)
+    private TopicPage? ReadPage(TopicTable topics, int limit)
     {
-        _next = topics.Bind(topic, _next);
+        _next = topics.BindCursor(topic, _next);
         return WaitsForTopic && _next.IsStartOfAnyTopic ? null : topics.Read(topic, _next, limit);
     }
 }

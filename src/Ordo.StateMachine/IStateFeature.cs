@@ -13,33 +13,33 @@ namespace Ordo.StateMachine;
 internal interface IStateFeature
 {
     /// <summary>Executes one of its commands, whose fields are sound. A refusal changes nothing.</summary>
-    CommandResult Execute(in CommandView command, Moment now);
+    CommandResult Execute(in EncodedCommand command, CommandContext context);
 
     /// <summary>
     /// Lets a few of the things go whose time has come, before each command: the same ones on every member.
     /// </summary>
-    void Sweep(long timeMs);
+    void RemoveExpired(long timeMs);
 
     /// <summary>
     /// What a command got whose effect came in a snapshot, found by its key. False: unknown here (PROMISES 12).
     /// </summary>
-    /// <param name="digest">That of the command's <see cref="CommandView.Body"/>.</param>
-    bool TryFindAnswer(Command command, ulong digest, long timeMs, out CommandResult result);
+    /// <param name="digest">That of the command's <see cref="EncodedCommand.Body"/>.</param>
+    bool TryFindStoredResult(Command command, ulong digest, long timeMs, out CommandResult result);
 
     /// <summary>Adds its records as they are now; another thread writes them while the state goes on.</summary>
-    void Capture(ICollection<IImagePart> parts);
+    void Capture(ICollection<ISnapshotSection> sections);
 
     /// <summary>
     /// Takes a record out of an image. False: it does not fit to those before; null: it belongs to another feature.
     /// </summary>
-    bool? TryLoad(RecordKind kind, ref ByteReader fields, ReadOnlySpan<byte> record, Moment now);
+    bool? TryLoad(RecordKind kind, ref ByteReader fields, ReadOnlySpan<byte> record, CommandContext context);
 }
 
 /// <summary>Records that stand together in an image.</summary>
-internal interface IImagePart
+internal interface ISnapshotSection
 {
     /// <summary>The kind of the first one, which is its place in the image.</summary>
     RecordKind Kind { get; }
 
-    void WriteTo(ImageWriter writer);
+    void WriteTo(StateSnapshotWriter writer);
 }

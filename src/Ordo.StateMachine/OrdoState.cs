@@ -11,41 +11,41 @@ namespace Ordo.StateMachine;
 /// the commands mean stands in the folder of their feature.</remarks>
 public sealed class OrdoState
 {
-    private readonly ContentHash _content = new();
+    private readonly ContentHash _contentHash = new();
     private readonly ByteWriter _scratch = new();
     private readonly OriginTable _origins;
-    private readonly KeyStore _keys;
+    private readonly IdempotencyKeyStore _keys;
     private readonly IStateFeature[] _features; // By the kinds of their commands.
-    private ClockRow _clock;
-    private MembersRow? _members;
+    private ApplyProgressRow _progress;
+    private ConfigurationRow? _configuration;
 
     public OrdoState()
-        : this(StateLimits.Standard) { }
+        : this(StateLimits.Default) { }
 
     internal OrdoState(StateLimits limits)
     {
-        _origins = new OriginTable(_content);
-        Quotas = new QuotaTable(_content, limits);
-        _keys = new KeyStore(_content, limits, Quotas);
-        Sequences = new SequenceTable(_content, limits, Quotas, _keys);
-        Sessions = new SessionTable(_content, limits, Quotas);
-        Level = new FeatureLevel(_content);
-        Topics = new TopicTable(_content, limits, Quotas, _keys, Changed);
-        Access = new AccessTable(_content, Sessions);
-        Sequences.Registers = Registers = new RegisterTable(_content, limits, Quotas, _keys, Sequences);
+        _origins = new OriginTable(_contentHash);
+        Quotas = new QuotaTable(_contentHash, limits);
+        _keys = new IdempotencyKeyStore(_contentHash, limits, Quotas);
+        Sequences = new SequenceTable(_contentHash, limits, Quotas, _keys);
+        Sessions = new SessionTable(_contentHash, limits, Quotas);
+        Level = new FeatureLevel(_contentHash);
+        Topics = new TopicTable(_contentHash, limits, Quotas, _keys, ChangedTopics);
+        Access = new AccessTable(_contentHash, Sessions);
+        Sequences.Registers = Registers = new RegisterTable(_contentHash, limits, Quotas, _keys, Sequences);
         _features = [Sequences, Sessions, Level, Topics, Access, Registers, Quotas];
-        _content.Add(_clock);
+        _contentHash.Add(_progress);
     }
 
     /// <summary>
     /// How many commands were applied, failed ones included; dropped origins do not count (PROMISES 2).
     /// </summary>
-    public ulong Position => _clock.Position;
+    public ulong Position => _progress.Position;
 
     /// <summary>The ordered time: the highest time stamp applied, in unix milliseconds.</summary>
-    public long TimeMs => _clock.TimeMs;
+    public long TimeMs => _progress.TimeMs;
 
-    public StateHash Hash => new(_content.Value, _clock.Chain);
+    public StateHash Hash => new(_contentHash.Value, _progress.ChainHash);
 
     public SequenceTable Sequences { get; }
 
@@ -61,61 +61,68 @@ public sealed class OrdoState
 
     public QuotaTable Quotas { get; }
 
-    /// <summary>Who takes part, as <see cref="ChangeMembers"/> was last told; empty while that never changed.</summary>
-    public ReadOnlyMemory<byte> Members => _members?.Bytes ?? default;
+    /// <summary>Who takes part, as <see cref="ApplyConfiguration"/> was last told; empty while that never changed.</summary>
+    public ReadOnlyMemory<byte> EncodedConfiguration => _configuration?.Bytes ?? default;
 
     /// <summary>The names of what commands changed that somebody may wait for; whoever wakes them empties it.</summary>
-    public HashSet<string> Changed { get; } = [];
+    public HashSet<string> ChangedTopics { get; } = [];
 
     /// <summary>How many keys are held, those included that have expired and are not swept yet.</summary>
-    public int KeyCount => _keys.Count;
+    public int IdempotencyKeyCount => _keys.Count;
 
     /// <summary>Applies one delivered command. What it changes depends on the state and these bytes alone.</summary>
     /// <exception cref="MalformedCommandException">
     /// The bytes are no valid command; nothing changed. The member must stop.
     /// </exception>
-    public Applied Apply(ReadOnlySpan<byte> envelope)
+    public ApplyResult Apply(ReadOnlySpan<byte> envelope)
     {
-        if (!CommandView.TryRead(envelope, out var command))
+        if (!EncodedCommand.TryRead(envelope, out var command))
         {
             throw new MalformedCommandException(Position, envelope.Length);
         }
 
-        var outcome = _origins.Judge(command.Head.Origin);
+        var outcome = _origins.Classify(command.Header.Origin);
         if (outcome != ApplyOutcome.Applied)
         {
-            return new Applied(outcome, command.Head.Origin, default, Ids: 0, Messages: 0);
+            return new ApplyResult(outcome, command.Header.Origin, default, IssuedIdCount: 0, PublishedMessageCount: 0);
         }
 
-        _origins.Advance(command.Head.Origin);
-        var now = new Moment(_clock.Position + 1, Math.Max(_clock.TimeMs, command.Head.TimeMs));
-        _keys.Sweep(now.TimeMs);
+        _origins.RecordApplied(command.Header.Origin);
+        var context = new CommandContext(_progress.Position + 1, Math.Max(_progress.TimeMs, command.Header.TimeMs));
+        _keys.RemoveExpired(context.TimeMs);
         foreach (var feature in _features)
         {
-            feature.Sweep(now.TimeMs);
+            feature.RemoveExpired(context.TimeMs);
         }
 
-        var result = AuthorizeAndExecute(command, now);
-        _content.Replace(ref _clock, new ClockRow(now.Position, now.TimeMs, ChainOn(result)));
-        var isNew = result is { Status: CommandStatus.Ok, Repeated: false };
-        var ids =
-            isNew && command.Kind is CommandKind.Next or CommandKind.Issue
-                ? ((result.Last - result.First) / result.Step) + 1
+        var result = AuthorizeAndExecute(command, context);
+        _contentHash.Replace(
+            ref _progress,
+            new ApplyProgressRow(context.Position, context.TimeMs, ComputeChainHash(result))
+        );
+        var isNew = result is { Status: CommandStatus.Ok, IsReplayed: false };
+        var idCount =
+            isNew && command.Kind is CommandKind.NextIds or CommandKind.IssueNumbers
+                ? ((result.LastValue - result.FirstValue) / result.Step) + 1
                 : 0;
-        var messages = isNew && command.Kind == CommandKind.Publish ? result.Last - result.First + 1 : 0;
-        return new Applied(ApplyOutcome.Applied, command.Head.Origin, result, (int)ids, (int)messages);
+        var messageCount = isNew && command.Kind == CommandKind.Publish ? result.LastValue - result.FirstValue + 1 : 0;
+        return new ApplyResult(ApplyOutcome.Applied, command.Header.Origin, result, (int)idCount, (int)messageCount);
     }
 
     /// <summary>
     /// Other members take part from here on. It counts as a command, and raises the feature level to its own.
     /// </summary>
-    public void ChangeMembers(ReadOnlySpan<byte> members)
+    public void ApplyConfiguration(ReadOnlySpan<byte> configuration)
     {
-        Level.Raise(FeatureLevel.Members);
-        PutMembers(members);
-        _content.Replace(
-            ref _clock,
-            new ClockRow(_clock.Position + 1, _clock.TimeMs, ChainOn(CommandResult.Of(CommandStatus.Ok)))
+        Level.Raise(FeatureLevel.MembershipChanges);
+        SetConfiguration(configuration);
+        _contentHash.Replace(
+            ref _progress,
+            new ApplyProgressRow(
+                _progress.Position + 1,
+                _progress.TimeMs,
+                ComputeChainHash(CommandResult.FromStatus(CommandStatus.Ok))
+            )
         );
     }
 
@@ -123,21 +130,21 @@ public sealed class OrdoState
     /// Makes this the state with which another cluster begins, as one that is restored from a backup does.
     /// </summary>
     /// <remarks>Positions go on far above all that the old cluster can have reached since. Sessions are gone, keys
-    /// stay, and sequences wait for a <see cref="ReleaseCommand"/>.</remarks>
+    /// stay, and sequences wait for a <see cref="ReleaseFenceCommand"/>.</remarks>
     /// <param name="nowMs">
     /// The time of the restore, in unix milliseconds: another one of the same backup begins elsewhere.
     /// </param>
-    public void BeginAnew(ReadOnlySpan<byte> members, long nowMs)
+    public void ResetForRestore(ReadOnlySpan<byte> configuration, long nowMs)
     {
-        const int perSecond = 1 << 20; // More than a cluster orders. In 2250 it comes to 2^53, which programs without whole numbers know exactly.
-        var position = Math.Max((ulong)(nowMs / 1000) * perSecond, Position + perSecond);
+        const int positionsPerSecond = 1 << 20; // More than a cluster orders. In 2250 it comes to 2^53, which programs without whole numbers know exactly.
+        var position = Math.Max((ulong)(nowMs / 1000) * positionsPerSecond, Position + positionsPerSecond);
         _origins.Clear();
         Sessions.Clear();
-        Topics.Renew(position - (ulong)Topics.Count, nowMs);
+        Topics.RegenerateIds(position - (ulong)Topics.Count, nowMs);
         Sequences.FenceAll(TimeMs);
         Level.Raise(FeatureLevel.Restores);
-        PutMembers(members);
-        _content.Replace(ref _clock, _clock with { Position = position });
+        SetConfiguration(configuration);
+        _contentHash.Replace(ref _progress, _progress with { Position = position });
     }
 
     /// <summary>
@@ -151,61 +158,64 @@ public sealed class OrdoState
     /// <summary>
     /// Says from where on sequences go on, before the restored cluster begins. One that is refused changes nothing.
     /// </summary>
-    public CommandStatus Release(ReleaseCommand release) =>
-        release.Numbers.Count > 0
-            ? Registers.Release(release, new Moment(Position, TimeMs))
-            : Sequences.Release(release, new Moment(Position, TimeMs));
+    public CommandStatus ReleaseFence(ReleaseFenceCommand release) =>
+        release.LastUsedNumbers.Count > 0
+            ? Registers.ReleaseFence(release, new CommandContext(Position, TimeMs))
+            : Sequences.ReleaseFence(release, new CommandContext(Position, TimeMs));
 
     /// <summary>
     /// Finds, by session or key, what a request got whose effect came in a snapshot. False: unknown here (PROMISES 12).
     /// </summary>
     /// <remarks>A principal finds only the responses that it could also get by repeating the request now.</remarks>
-    public bool TryFindAnswer(SessionPlace? session, Command command, Principal principal, out CommandResult result)
+    public bool TryFindResult(SessionRequestId? session, Command command, Principal principal, out CommandResult result)
     {
-        var (right, name) = Permissions.Of(command);
-        if (!Access.TryResolve(principal, out var user) || user?.May(right, name) == false)
+        var (permission, name) = CommandPermissions.GetRequired(command);
+        if (!Access.TryResolveUser(principal, out var user) || user?.HasPermission(permission, name) == false)
         {
             result = default;
             return false;
         }
 
-        var digest = DigestOf(command);
-        var now = new Moment(Position, TimeMs, user);
-        if (session is { } request && Sessions.TryFindAnswer(request.SessionId, request.Number, now, out var answer))
+        var digest = ComputeDigest(command);
+        var context = new CommandContext(Position, TimeMs, user);
+        if (
+            session is { } request
+            && Sessions.TryFindResponse(request.SessionId, request.RequestNumber, context, out var response)
+        )
         {
-            result = command is IssueCommand issue
-                ? Registers.UnlessVoid(issue.Name, answer.For(digest))
-                : answer.For(digest);
+            result = command is IssueNumbersCommand issue
+                ? Registers.RejectIfVoided(issue.Name, response.GetResult(digest))
+                : response.GetResult(digest);
             return true;
         }
 
-        return _features[(int)command.Kind >> 4].TryFindAnswer(command, digest, TimeMs, out result);
+        return _features[(int)command.Kind >> 4].TryFindStoredResult(command, digest, TimeMs, out result);
     }
 
     /// <summary>The boot and number of the last command applied of a member; both 0 when there was none.</summary>
-    public (ulong Boot, ulong Number) LastApplied(MemberId member)
+    public (ulong Incarnation, ulong Number) GetLastApplied(MemberId member)
     {
-        var row = _origins.Last(member);
-        return (row.Boot, row.Number);
+        var row = _origins.GetLastApplied(member);
+        return (row.Incarnation, row.CommandNumber);
     }
 
     /// <summary>
     /// Takes an image for a snapshot: microseconds for a small state, a few milliseconds for a full one.
     /// </summary>
-    public StateImage Capture()
+    public StateSnapshot CreateSnapshot()
     {
-        var parts = new List<IImagePart>();
+        var sections = new List<ISnapshotSection>();
         foreach (var feature in _features)
         {
-            feature.Capture(parts);
+            feature.Capture(sections);
         }
 
-        if (_members is { } members)
+        if (_configuration is { } configuration)
         {
-            parts.Add(new MembersImage(members));
+            sections.Add(new ConfigurationSnapshotSection(configuration));
         }
 
-        return new StateImage(Hash, _clock, _origins.Capture(), parts);
+        return new StateSnapshot(Hash, _progress, _origins.Capture(), sections);
     }
 
     /// <summary>Takes one record out of an image; false when it does not fit to those before.</summary>
@@ -213,21 +223,21 @@ public sealed class OrdoState
     {
         switch (kind)
         {
-            case RecordKind.Clock:
-                _content.Replace(ref _clock, ClockRow.Read(ref fields));
+            case RecordKind.ApplyProgress:
+                _contentHash.Replace(ref _progress, ApplyProgressRow.Read(ref fields));
                 return true;
             case RecordKind.Origin:
-                return OriginRow.Read(ref fields) is var origin && !fields.Failed && _origins.TryLoad(origin);
-            case RecordKind.Members:
-                var isFirst = _members is null;
-                PutMembers(fields.Raw(fields.Remaining));
+                return OriginRow.Read(ref fields) is var origin && !fields.HasFailed && _origins.TryLoad(origin);
+            case RecordKind.ClusterConfiguration:
+                var isFirst = _configuration is null;
+                SetConfiguration(fields.ReadBytes(fields.Remaining));
                 return isFirst;
             default:
                 foreach (var feature in _features)
                 {
-                    if (feature.TryLoad(kind, ref fields, record, new Moment(Position, TimeMs)) is { } fits)
+                    if (feature.TryLoad(kind, ref fields, record, new CommandContext(Position, TimeMs)) is { } isValid)
                     {
-                        return fits;
+                        return isValid;
                     }
                 }
 
@@ -235,57 +245,61 @@ public sealed class OrdoState
         }
     }
 
-    private void PutMembers(ReadOnlySpan<byte> members)
+    private void SetConfiguration(ReadOnlySpan<byte> configuration)
     {
-        if (_members is { } before)
+        if (_configuration is { } previous)
         {
-            _content.Remove(before);
+            _contentHash.Remove(previous);
         }
 
-        var row = new MembersRow(members.ToArray());
-        _content.Add(row);
-        _members = row;
+        var row = new ConfigurationRow(configuration.ToArray());
+        _contentHash.Add(row);
+        _configuration = row;
     }
 
     /// <summary>Checks the command's principal against the users at this log position, and executes it.</summary>
-    private CommandResult AuthorizeAndExecute(in CommandView command, Moment now)
+    private CommandResult AuthorizeAndExecute(in EncodedCommand command, CommandContext context)
     {
-        if (FeatureLevel.Of(command.Kind) > Level.Now)
+        if (FeatureLevel.GetRequiredLevel(command.Kind) > Level.Current)
         {
-            return CommandResult.Of(CommandStatus.LevelTooLow);
+            return CommandResult.FromStatus(CommandStatus.FeatureLevelTooLow);
         }
 
-        if (!Access.TryResolve(command.Head.Principal, out var user))
+        if (!Access.TryResolveUser(command.Header.Principal, out var user))
         {
-            return CommandResult.Of(CommandStatus.Unauthenticated);
+            return CommandResult.FromStatus(CommandStatus.Unauthenticated);
         }
 
-        if (user is not null && !Permissions.Allow(user, command))
+        if (user is not null && !CommandPermissions.IsAllowed(user, command))
         {
-            return CommandResult.Of(CommandStatus.Forbidden);
+            return CommandResult.FromStatus(CommandStatus.Forbidden);
         }
 
-        now = now with { User = user };
-        return command.Head.Session is { } request
-            ? ExecuteInSession(request, command, now)
-            : _features[command.Feature].Execute(command, now);
+        context = context with { User = user };
+        return command.Header.Session is { } request
+            ? ExecuteInSession(request, command, context)
+            : _features[command.FeatureIndex].Execute(command, context);
     }
 
     /// <summary>Executes a request of a session once: what was executed before is answered from what is kept.</summary>
-    private CommandResult ExecuteInSession(in SessionPlace request, in CommandView command, Moment now)
+    private CommandResult ExecuteInSession(
+        in SessionRequestId request,
+        in EncodedCommand command,
+        CommandContext context
+    )
     {
-        var digest = Answer.DigestOf(command.Body);
-        if (Sessions.Admit(request, digest, now, out var answer) is not { } session)
+        var digest = StoredResponse.ComputeDigest(command.Body);
+        if (Sessions.AdmitRequest(request, digest, context, out var earlierResult) is not { } session)
         {
-            return command.Kind == CommandKind.Issue
-                ? Registers.UnlessVoid(((IssueCommand)command.ToCommand()).Name, answer)
-                : answer;
+            return command.Kind == CommandKind.IssueNumbers
+                ? Registers.RejectIfVoided(((IssueNumbersCommand)command.ToCommand()).Name, earlierResult)
+                : earlierResult;
         }
 
-        var result = _features[command.Feature].Execute(command, now);
-        if (!IsTemporary(result.Status))
+        var result = _features[command.FeatureIndex].Execute(command, context);
+        if (!IsTransientRejection(result.Status))
         {
-            Sessions.Keep(session, request.Number, digest, result);
+            Sessions.StoreResult(session, request.RequestNumber, digest, result);
         }
 
         return result;
@@ -295,44 +309,44 @@ public sealed class OrdoState
     /// A command that lacked quota or permission had no effect and may succeed later. Its session does not store the
     /// rejection, so the client can send the same request number again.
     /// </summary>
-    private static bool IsTemporary(CommandStatus status) =>
+    private static bool IsTransientRejection(CommandStatus status) =>
         status
             is CommandStatus.Forbidden
-                or CommandStatus.KeysFull
-                or CommandStatus.SequencesFull
-                or CommandStatus.SessionsFull
-                or CommandStatus.TopicsFull
-                or CommandStatus.ConsumersFull
-                or CommandStatus.MessagesFull
-                or CommandStatus.AccessFull
-                or CommandStatus.RegistersFull;
+                or CommandStatus.KeyQuotaExceeded
+                or CommandStatus.SequenceQuotaExceeded
+                or CommandStatus.SessionQuotaExceeded
+                or CommandStatus.TopicQuotaExceeded
+                or CommandStatus.ConsumerQuotaExceeded
+                or CommandStatus.MessageQuotaExceeded
+                or CommandStatus.UserLimitExceeded
+                or CommandStatus.RegisterQuotaExceeded;
 
-    private ulong DigestOf(Command command)
+    private ulong ComputeDigest(Command command)
     {
         _scratch.Clear();
         command.WriteTo(_scratch);
-        return Answer.DigestOf(_scratch.Written);
+        return StoredResponse.ComputeDigest(_scratch.WrittenSpan);
     }
 
     /// <summary>
     /// The next link of the chain: the one before, this result, and the content that the command left.
     /// </summary>
-    private ulong ChainOn(in CommandResult result)
+    private ulong ComputeChainHash(in CommandResult result)
     {
         _scratch.Clear();
         result.WriteTo(_scratch);
-        _scratch.UInt64(_content.Value);
-        return Hash64.Of(_scratch.Written, _clock.Chain);
+        _scratch.WriteUInt64(_contentHash.Value);
+        return Hash64.Compute(_scratch.WrittenSpan, _progress.ChainHash);
     }
 }
 
 /// <summary>
 /// What two members compare at the same position: what they hold, and the chain over all results so far.
 /// </summary>
-public readonly record struct StateHash(ulong Content, ulong Chain)
+public readonly record struct StateHash(ulong ContentHash, ulong ChainHash)
 {
     public override string ToString() =>
-        Content.ToString("x16", CultureInfo.InvariantCulture)
+        ContentHash.ToString("x16", CultureInfo.InvariantCulture)
         + "-"
-        + Chain.ToString("x16", CultureInfo.InvariantCulture);
+        + ChainHash.ToString("x16", CultureInfo.InvariantCulture);
 }

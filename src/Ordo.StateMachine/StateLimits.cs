@@ -6,7 +6,7 @@ namespace Ordo.StateMachine;
 /// </remarks>
 public sealed record StateLimits
 {
-    public static StateLimits Standard { get; } = new();
+    public static StateLimits Default { get; } = new();
 
     /// <summary>
     /// Sequences at once. Capturing an image copies each inside the member's loop: a few milliseconds.
@@ -16,10 +16,10 @@ public sealed record StateLimits
     /// <summary>
     /// Keys of all sequences together. One of 36 characters takes about 120 bytes, a full table about 120 MB.
     /// </summary>
-    public int MaxKeys { get; init; } = 1_000_000;
+    public int MaxIdempotencyKeys { get; init; } = 1_000_000;
 
     /// <summary>Numbers of all registers together. One with a key of 36 characters takes about 70 bytes.</summary>
-    public int MaxNumbers { get; init; } = 1_000_000;
+    public int MaxRegisterNumbers { get; init; } = 1_000_000;
 
     /// <summary>Open sessions at once. An idle session takes about 200 bytes.</summary>
     public int MaxSessions { get; init; } = 65_536;
@@ -27,7 +27,7 @@ public sealed record StateLimits
     /// <summary>
     /// Kept answers of all sessions together. An answer takes about 60 bytes, so a full table takes about 60 MB.
     /// </summary>
-    public int MaxAnswers { get; init; } = 1_048_576;
+    public int MaxStoredResponses { get; init; } = 1_048_576;
 
     /// <summary>
     /// Topics at once, and readers with a name of all topics together. Capturing an image copies a row of each.
@@ -35,13 +35,13 @@ public sealed record StateLimits
     public int MaxTopics { get; init; } = 10_000;
 
     /// <summary>Messages that one command lets go because of their age, for the same reason as keys.</summary>
-    public int MessagesSweptPerCommand { get; init; } = 64;
+    public int MaxMessagesExpiredPerCommand { get; init; } = 64;
 
     /// <summary>
     /// Expired keys removed by one command at most: more than one can add, few enough (about 10 µs) not to be felt.
     /// </summary>
-    public int KeysSweptPerCommand { get; init; } = 64;
+    public int MaxKeysExpiredPerCommand { get; init; } = 64;
 
     /// <summary>Idle sessions removed by one command at most, for the same reason.</summary>
-    public int SessionsSweptPerCommand { get; init; } = 16;
+    public int MaxSessionsExpiredPerCommand { get; init; } = 16;
 }

@@ -9,20 +9,20 @@ namespace Ordo.Testing;
 public sealed class OrdoFaults
 {
     private readonly Lock _lock = new();
-    private readonly Queue<Fault> _planned = new();
-    private readonly List<HeldCall> _held = [];
-    private volatile bool _leaderLost;
+    private readonly Queue<Fault> _pendingFaults = new();
+    private readonly List<PausedCall> _pausedCalls = [];
+    private volatile bool _isLeaderLost;
 
     internal OrdoFaults() { }
 
     /// <summary>How many faults are set and not used up.</summary>
-    public int Planned
+    public int PendingCount
     {
         get
         {
             lock (_lock)
             {
-                return _planned.Count;
+                return _pendingFaults.Count;
             }
         }
     }
@@ -30,116 +30,116 @@ public sealed class OrdoFaults
     /// <summary>
     /// The next calls are refused as a busy cluster refuses them: <c>OrdoNotDoneException</c>, and nothing happens.
     /// </summary>
-    /// <param name="calls">How many, at least 1.</param>
-    public void Refuse(int calls = 1) => Plan(FaultKind.Refused, calls);
+    /// <param name="count">How many, at least 1.</param>
+    public void FailAsUnavailable(int count = 1) => EnqueueFaults(FaultKind.Unavailable, count);
 
     /// <summary>
     /// The next calls are lost on their way to the cluster: <c>OrdoUnknownException</c>, and nothing happened.
     /// </summary>
-    /// <param name="calls">How many, at least 1.</param>
-    public void LoseRequests(int calls = 1) => Plan(FaultKind.RequestLost, calls);
+    /// <param name="count">How many, at least 1.</param>
+    public void DropRequests(int count = 1) => EnqueueFaults(FaultKind.RequestDropped, count);
 
     /// <summary>The next calls take effect, and their answers are lost: <c>OrdoUnknownException</c>.</summary>
     /// <remarks>With a key, asking again gets the same ids.</remarks>
-    /// <param name="calls">How many, at least 1.</param>
-    public void LoseAnswers(int calls = 1) => Plan(FaultKind.AnswerLost, calls);
+    /// <param name="count">How many, at least 1.</param>
+    public void DropResponses(int count = 1) => EnqueueFaults(FaultKind.ResponseDropped, count);
 
     /// <summary>
     /// The next call waits on its way until it is released; cancelled meanwhile: <c>OrdoCanceledException</c>.
     /// </summary>
-    public HeldCall Hold()
+    public PausedCall PauseNextCall()
     {
-        var held = new HeldCall();
+        var pausedCall = new PausedCall();
         lock (_lock)
         {
-            _planned.Enqueue(new Fault(FaultKind.Held, held));
-            _held.Add(held);
+            _pendingFaults.Enqueue(new Fault(FaultKind.Paused, pausedCall));
+            _pausedCalls.Add(pausedCall);
         }
 
-        return held;
+        return pausedCall;
     }
 
     /// <summary>
-    /// From now on nobody leads: every call is not done, linearizable reads included, until <see cref="Heal"/>.
+    /// From now on nobody leads: every call is not done, linearizable reads included, until <see cref="Reset"/>.
     /// </summary>
     /// <remarks>
     /// Local reads and the cluster's description are answered, as in production. Faults that are set wait meanwhile.
     /// </remarks>
-    public void LoseLeader() => _leaderLost = true;
+    public void LoseLeader() => _isLeaderLost = true;
 
     /// <summary>
     /// Everything is well: the leader is back, faults not used up are forgotten, and held calls go on.
     /// </summary>
-    public void Heal()
+    public void Reset()
     {
-        List<HeldCall> held;
+        List<PausedCall> pausedCalls;
         lock (_lock)
         {
-            _leaderLost = false;
-            _planned.Clear();
-            held = [.. _held];
-            _held.Clear();
+            _isLeaderLost = false;
+            _pendingFaults.Clear();
+            pausedCalls = [.. _pausedCalls];
+            _pausedCalls.Clear();
         }
 
-        held.ForEach(call => call.Release()); // Outside the lock: what goes on may set the next fault.
+        pausedCalls.ForEach(call => call.Resume()); // Outside the lock: what goes on may set the next fault.
     }
 
-    internal bool LeaderLost => _leaderLost;
+    internal bool IsLeaderLost => _isLeaderLost;
 
     /// <summary>The fault of the call that is made now.</summary>
-    internal Fault Take()
+    internal Fault DequeueFault()
     {
         lock (_lock)
         {
-            return _leaderLost ? new Fault(FaultKind.Refused)
-                : _planned.TryDequeue(out var fault) ? fault
+            return _isLeaderLost ? new Fault(FaultKind.Unavailable)
+                : _pendingFaults.TryDequeue(out var fault) ? fault
                 : default;
         }
     }
 
-    private void Plan(FaultKind kind, int calls)
+    private void EnqueueFaults(FaultKind kind, int count)
     {
-        ArgumentOutOfRangeException.ThrowIfLessThan(calls, 1);
+        ArgumentOutOfRangeException.ThrowIfLessThan(count, 1);
         lock (_lock)
         {
-            for (var call = 0; call < calls; call++)
+            for (var call = 0; call < count; call++)
             {
-                _planned.Enqueue(new Fault(kind));
+                _pendingFaults.Enqueue(new Fault(kind));
             }
         }
     }
 }
 
 /// <summary>A call that stops on its way to the member until the test lets it go on.</summary>
-public sealed class HeldCall
+public sealed class PausedCall
 {
-    private readonly TaskCompletionSource _arrived = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly TaskCompletionSource _released = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _paused = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _resumed = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    internal HeldCall() { }
+    internal PausedCall() { }
 
     /// <summary>Completes when the call has stopped: it has left its caller, and the member has not seen it.</summary>
-    public Task Arrived => _arrived.Task;
+    public Task WhenPaused => _paused.Task;
 
     /// <summary>Lets the call go on, also one that comes later.</summary>
-    public void Release() => _released.TrySetResult();
+    public void Resume() => _resumed.TrySetResult();
 
-    internal Task PassAsync()
+    internal Task WaitForResumeAsync()
     {
-        _arrived.TrySetResult();
-        return _released.Task;
+        _paused.TrySetResult();
+        return _resumed.Task;
     }
 }
 
 /// <summary>One fault that is set for a call to come.</summary>
-internal readonly record struct Fault(FaultKind Kind, HeldCall? Held = null);
+internal readonly record struct Fault(FaultKind Kind, PausedCall? PausedCall = null);
 
 /// <summary>What becomes of one call.</summary>
 internal enum FaultKind
 {
     None,
-    Refused,
-    RequestLost,
-    AnswerLost,
-    Held,
+    Unavailable,
+    RequestDropped,
+    ResponseDropped,
+    Paused,
 }

@@ -25,13 +25,13 @@ namespace Ordo.Testing;
 public sealed class OrdoTestMember : IAsyncDisposable
 {
     private readonly MemoryDisk _disk = new();
-    private readonly TimeProvider _time;
+    private readonly TimeProvider _timeProvider;
     private volatile MemberHost _host = null!;
 
     private OrdoTestMember(OrdoTestOptions options)
     {
-        _time = options.Time ?? new HandTime(OrdoTestOptions.Start);
-        Client = MemberClient.ForTests(new FaultyMember(Faults, () => _host), options.Timeout);
+        _timeProvider = options.TimeProvider ?? new TestMemberClock(OrdoTestOptions.DefaultStartTime);
+        Client = InProcessClient.ForTests(new FaultInjectingMember(Faults, () => _host), options.Timeout);
     }
 
     /// <summary>The client, to be given to what is tested.</summary>
@@ -45,23 +45,23 @@ public sealed class OrdoTestMember : IAsyncDisposable
     /// <exception cref="ArgumentException">An option is outside its limits.</exception>
     public static async Task<OrdoTestMember> StartAsync(OrdoTestOptions? options = null)
     {
-        var member = new OrdoTestMember(OrdoTestOptions.Checked(options));
-        await member.RunAsync();
+        var member = new OrdoTestMember(OrdoTestOptions.ValidateOrDefault(options));
+        await member.StartHostAsync();
         return member;
     }
 
     /// <summary>Moves the member's own time, so that keys expire.</summary>
-    /// <param name="span">How far; not backwards.</param>
+    /// <param name="delta">How far; not backwards.</param>
     /// <exception cref="InvalidOperationException">The test gave a clock: move that one.</exception>
-    public void Advance(TimeSpan span)
+    public void AdvanceTime(TimeSpan delta)
     {
-        ArgumentOutOfRangeException.ThrowIfLessThan(span, TimeSpan.Zero);
-        var time =
-            _time as HandTime
+        ArgumentOutOfRangeException.ThrowIfLessThan(delta, TimeSpan.Zero);
+        var timeProvider =
+            _timeProvider as TestMemberClock
             ?? throw new InvalidOperationException(
-                $"This member goes by the clock in {nameof(OrdoTestOptions)}.{nameof(OrdoTestOptions.Time)}: move that one."
+                $"This member goes by the clock in {nameof(OrdoTestOptions)}.{nameof(OrdoTestOptions.TimeProvider)}: move that one."
             );
-        time.Advance(span);
+        timeProvider.Advance(delta);
     }
 
     /// <summary>Kills the member and starts it again from its disk, as a crash of its process does.</summary>
@@ -70,42 +70,42 @@ public sealed class OrdoTestMember : IAsyncDisposable
     /// </remarks>
     public async Task RestartAsync()
     {
-        _disk.Kill();
+        _disk.SimulateProcessKill();
         await _host.DisposeAsync();
-        await RunAsync();
+        await StartHostAsync();
     }
 
     /// <summary>Ends the member; what it held is gone. Calls that are held are released first.</summary>
     public async ValueTask DisposeAsync()
     {
-        Faults.Heal();
+        Faults.Reset();
         await Client.DisposeAsync();
         await _host.DisposeAsync();
     }
 
-    internal static MemberHost Open(MemoryDisk disk, TimeProvider time) =>
+    internal static MemberHost OpenHost(MemoryDisk disk, TimeProvider timeProvider) =>
         MemberHost.Open(
             new MemberHostOptions
             {
-                Self = FaultyMember.Number,
-                Members = [new ConfiguredMember(FaultyMember.Number, new DnsEndPoint("localhost", 0), "")],
+                SelfId = FaultInjectingMember.MemberId,
+                Members = [new ConfiguredMember(FaultInjectingMember.MemberId, new DnsEndPoint("localhost", 0), "")],
                 DataDirectory = "memory",
                 Bootstrap = true,
                 SegmentBytes = 9 * 1024 * 1024, // One file of the log holds the largest batch.
             },
             NullLoggerFactory.Instance,
             disk,
-            time
+            timeProvider
         );
 
-    private async Task RunAsync()
+    private async Task StartHostAsync()
     {
-        var host = Open(_disk, _time);
+        var host = OpenHost(_disk, _timeProvider);
         host.Start();
-        await Task.WhenAny(host.Running, host.Ended);
-        if (host.Ended.IsCompleted)
+        await Task.WhenAny(host.Started, host.Stopped);
+        if (host.Stopped.IsCompleted)
         {
-            throw new InvalidOperationException($"The member does not start: {await host.Ended}");
+            throw new InvalidOperationException($"The member does not start: {await host.Stopped}");
         }
 
         _host = host;
@@ -113,11 +113,11 @@ public sealed class OrdoTestMember : IAsyncDisposable
 }
 
 /// <summary>A time that stands still until somebody moves it.</summary>
-internal sealed class HandTime(DateTimeOffset start) : TimeProvider
+internal sealed class TestMemberClock(DateTimeOffset start) : TimeProvider
 {
     private long _ticks;
 
-    public void Advance(TimeSpan span) => Interlocked.Add(ref _ticks, span.Ticks);
+    public void Advance(TimeSpan delta) => Interlocked.Add(ref _ticks, delta.Ticks);
 
     public override DateTimeOffset GetUtcNow() => start.AddTicks(Interlocked.Read(ref _ticks));
 }

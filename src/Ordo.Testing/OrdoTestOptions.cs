@@ -4,14 +4,14 @@ namespace Ordo.Testing;
 public sealed record OrdoTestOptions
 {
     /// <summary>
-    /// Where a member's own time stands until <see cref="OrdoTestMember.Advance"/>: the beginning of 2030, in UTC.
+    /// Where a member's own time stands until <see cref="OrdoTestMember.AdvanceTime"/>: the beginning of 2030, in UTC.
     /// </summary>
-    public static readonly DateTimeOffset Start = new(2030, 1, 1, 0, 0, 0, TimeSpan.Zero);
+    public static readonly DateTimeOffset DefaultStartTime = new(2030, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
     /// <summary>
-    /// The clock that expires keys; null for the member's own, which only <see cref="OrdoTestMember.Advance"/> moves.
+    /// The clock that expires keys; null for the member's own, which only <see cref="OrdoTestMember.AdvanceTime"/> moves.
     /// </summary>
-    public TimeProvider? Time { get; init; }
+    public TimeProvider? TimeProvider { get; init; }
 
     /// <summary>How long a call without a fault may take: 10 ms to 10 minutes. Default 1 minute.</summary>
     /// <remarks>
@@ -22,7 +22,7 @@ public sealed record OrdoTestOptions
     /// <summary>
     /// The options that were given, or the defaults; an <see cref="ArgumentException"/> when one is outside its limits.
     /// </summary>
-    internal static OrdoTestOptions Checked(OrdoTestOptions? options)
+    internal static OrdoTestOptions ValidateOrDefault(OrdoTestOptions? options)
     {
         options ??= new OrdoTestOptions();
         return options.Timeout >= TimeSpan.FromMilliseconds(10) && options.Timeout <= TimeSpan.FromMinutes(10)

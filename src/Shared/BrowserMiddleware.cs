@@ -18,24 +18,24 @@ internal sealed class BrowserMiddleware
     public string? HostName { get; init; }
 
     /// <summary>Reads an environment variable. The default reads those of this process.</summary>
-    public Func<string, string?> GetVariable { get; init; } = Environment.GetEnvironmentVariable;
+    public Func<string, string?> GetEnvironmentVariable { get; init; } = Environment.GetEnvironmentVariable;
 
     /// <summary>Returns whether an origin is a server of the same system, whose pages may call this one.</summary>
     public Func<Uri, bool> IsPeerOrigin { get; init; } = _ => false;
 
     /// <summary>Returns whether a GET request has a side effect. By default none has.</summary>
-    public Func<HttpRequest, bool> GetChangesState { get; init; } = _ => false;
+    public Func<HttpRequest, bool> IsStateChangingGet { get; init; } = _ => false;
 
     /// <summary>Adds the checks to an application whose services include <c>AddCors</c>.</summary>
     /// <exception cref="CommandException">The allowed hosts or origins contain an invalid entry.</exception>
     public void AddTo(WebApplication app)
     {
-        var hosts = ParseList(
+        var hosts = ParseListVariable(
             AllowedHostsVariable,
             BrowserPolicy.IsHostEntry,
             "host names without a port, such as ordo.example.com or *.example.com"
         );
-        var origins = ParseList(
+        var origins = ParseListVariable(
             AllowedOriginsVariable,
             BrowserPolicy.IsOriginEntry,
             "origins without a path or a default port, such as https://app.example.com"
@@ -48,35 +48,35 @@ internal sealed class BrowserMiddleware
         );
         app.Use(next =>
             context =>
-                Check(policy, context.Request) is { } rejection
+                CheckBrowserPolicy(policy, context.Request) is { } rejection
                     ? Results.Text(rejection.Message, statusCode: StatusCodes.Status403Forbidden).ExecuteAsync(context)
                     : next(context)
         );
         policy.UseCors(app);
     }
 
-    private string[] ParseList(string variable, Func<string, bool> isValid, string expected)
+    private string[] ParseListVariable(string variable, Func<string, bool> isValid, string expected)
     {
-        var entries = BrowserPolicy.SplitList(GetVariable(variable));
+        var entries = BrowserPolicy.SplitList(GetEnvironmentVariable(variable));
         if (Array.Find(entries, entry => !isValid(entry)) is { } invalid)
         {
             throw new CommandException(
                 $"Invalid entry '{invalid}' in {variable}. Use {expected}.",
-                CommandException.Usage
+                CommandException.UsageExitCode
             );
         }
 
         return entries;
     }
 
-    private BrowserRejection? Check(BrowserPolicy policy, HttpRequest request)
+    private BrowserRejection? CheckBrowserPolicy(BrowserPolicy policy, HttpRequest request)
     {
         if (policy.CheckHost(request) is { } unknownHost)
         {
             return unknownHost;
         }
 
-        if (policy.CheckOrigin(request, GetChangesState) is not { } crossOrigin)
+        if (policy.CheckOrigin(request, IsStateChangingGet) is not { } crossOrigin)
         {
             return null;
         }

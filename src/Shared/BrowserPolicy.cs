@@ -21,7 +21,7 @@ internal sealed record BrowserRejection(string Code, string Message);
 internal sealed class BrowserPolicy
 {
     /// <summary>The entry of a list that allows every host or every origin.</summary>
-    public const string Any = "*";
+    public const string Wildcard = "*";
 
     private const string SubdomainWildcard = "*.";
 
@@ -58,7 +58,7 @@ internal sealed class BrowserPolicy
     public static bool IsHostEntry(string entry)
     {
         var name = entry.StartsWith(SubdomainWildcard, StringComparison.Ordinal) ? entry[2..] : entry;
-        return entry == Any || Uri.CheckHostName(name) != UriHostNameType.Unknown;
+        return entry == Wildcard || Uri.CheckHostName(name) != UriHostNameType.Unknown;
     }
 
     /// <summary>
@@ -66,7 +66,7 @@ internal sealed class BrowserPolicy
     /// Every site can give its requests the origin <c>null</c>, so that is not a valid entry.
     /// </summary>
     public static bool IsOriginEntry(string entry) =>
-        entry == Any
+        entry == Wildcard
         || (
             Uri.TryCreate(entry, UriKind.Absolute, out var url)
             && url.Host.Length > 0
@@ -123,12 +123,14 @@ internal sealed class BrowserPolicy
         if (origin.Length > 0)
         {
             var isSameOrigin = site.Length == 0 && IsOwnUrl(origin, request);
-            return isSameOrigin || AllowsOrigin(origin) ? null : CrossOrigin($"The request comes from '{origin}'");
+            return isSameOrigin || AllowsOrigin(origin)
+                ? null
+                : CreateCrossOriginRejection($"The request comes from '{origin}'");
         }
 
         if (site is not ("" or "none"))
         {
-            return CrossOrigin("The request comes from a link or an embedded resource on another site");
+            return CreateCrossOriginRejection("The request comes from a link or an embedded resource on another site");
         }
 
         // Two kinds of foreign request look like an address that the user typed. A link that was opened from another
@@ -140,7 +142,9 @@ internal sealed class BrowserPolicy
             var isRead = HttpMethods.IsGet(request.Method) || HttpMethods.IsHead(request.Method);
             if (!isRead || getChangesState(request))
             {
-                return CrossOrigin("The request changes state, and a browser sent it without naming its origin");
+                return CreateCrossOriginRejection(
+                    "The request changes state, and a browser sent it without naming its origin"
+                );
             }
         }
 
@@ -148,9 +152,9 @@ internal sealed class BrowserPolicy
     }
 
     private bool AllowsOrigin(string origin) =>
-        _origins.Contains(Any) || _origins.Contains(origin, StringComparer.OrdinalIgnoreCase);
+        _origins.Contains(Wildcard) || _origins.Contains(origin, StringComparer.OrdinalIgnoreCase);
 
-    private BrowserRejection CrossOrigin(string cause) =>
+    private BrowserRejection CreateCrossOriginRejection(string cause) =>
         new(
             "cross-origin",
             $"{cause}. Cross-origin requests are rejected. To let a page call this server with fetch(), add its "

@@ -7,7 +7,7 @@ namespace Ordo.Shared;
 internal static class FileDescriptorLimit
 {
     /// <summary>What to keep free for data files and for the about 250 libraries that the runtime keeps open.</summary>
-    public const int Reserve = 400;
+    public const int ReservedDescriptors = 400;
 
     /// <summary>Returns the limit, or <see cref="int.MaxValue"/> if it is unlimited or this is not Linux.</summary>
     public static int Read()

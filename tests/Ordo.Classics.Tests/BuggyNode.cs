@@ -16,7 +16,7 @@ internal sealed class BuggyNode<TMessage>(INode<TMessage> node) : INode<TMessage
 
     public bool IgnoresTimeouts { get; init; }
 
-    public Instant NextTick => IgnoresTimeouts ? Instant.Forever : node.NextTick;
+    public Instant NextTickAt => IgnoresTimeouts ? Instant.DistantFuture : node.NextTickAt;
 
     public void Start(Instant now, Effects<TMessage> effects) => Step(effects, step => node.Start(now, step));
 
@@ -31,16 +31,16 @@ internal sealed class BuggyNode<TMessage>(INode<TMessage> node) : INode<TMessage
 
     public void Tick(Instant now, Effects<TMessage> effects) => Step(effects, step => node.Tick(now, step));
 
-    private void Step(Effects<TMessage> effects, Action<Effects<TMessage>> input)
+    private void Step(Effects<TMessage> effects, Action<Effects<TMessage>> applyInput)
     {
         var step = new Effects<TMessage>();
-        input(step);
+        applyInput(step);
         if (!DropsRecords)
         {
             CopyRecords(step, effects);
         }
 
-        foreach (var line in step.Lines)
+        foreach (var line in step.ConsoleLines)
         {
             effects.Print(line);
         }

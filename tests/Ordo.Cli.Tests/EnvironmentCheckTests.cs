@@ -8,27 +8,27 @@ public sealed class EnvironmentCheckTests
     [InlineData("ORDO_ACCESS__ADMN", "ORDO_ACCESS__ADMIN")]
     [InlineData("ordo_election__timeoutMin", "ORDO_ELECTION__TIMEOUTMINMS")]
     [InlineData("ORDO_SERVERS", "ORDO_SERVER")]
-    public void Every_command_suggests_the_name_that_was_meant(string name, string meant)
+    public void Suggests_the_correct_name_for_a_misspelled_variable(string name, string suggestion)
     {
-        var warning = Assert.Single(EnvironmentCheck.Warnings([name], runsMembers: false));
+        var warning = Assert.Single(EnvironmentCheck.GetWarnings([name], runsMembers: false));
         Assert.Contains(name, warning, StringComparison.Ordinal);
-        Assert.EndsWith($"Did you mean {meant}?", warning, StringComparison.Ordinal);
+        Assert.EndsWith($"Did you mean {suggestion}?", warning, StringComparison.Ordinal);
     }
 
     [Theory]
     [InlineData("ORDO_SOMETHING_ELSE")]
     [InlineData("ORDO_CLUSTER__MEMBERS__0__ADRESS")]
     [InlineData("ORDO__TOKEN")]
-    public void Only_a_member_warns_about_other_unknown_names(string name)
+    public void Only_members_warn_about_other_unknown_variables(string name)
     {
-        Assert.Single(EnvironmentCheck.Warnings([name], runsMembers: true));
-        Assert.Empty(EnvironmentCheck.Warnings([name], runsMembers: false));
+        Assert.Single(EnvironmentCheck.GetWarnings([name], runsMembers: true));
+        Assert.Empty(EnvironmentCheck.GetWarnings([name], runsMembers: false));
     }
 
     [Fact]
-    public void Known_names_and_those_of_other_programs_get_no_warning()
+    public void Known_and_unrelated_variables_cause_no_warning()
     {
         string[] names = ["PATH", "ORDO_TOKEN", "ORDO_MEMBER", "ORDO_tls__key", "ORDO_CLUSTER__MEMBERS__0__ADDRESS"];
-        Assert.Empty(EnvironmentCheck.Warnings(names, runsMembers: true));
+        Assert.Empty(EnvironmentCheck.GetWarnings(names, runsMembers: true));
     }
 }

@@ -9,7 +9,7 @@ public sealed class RestoreUserOptionsTests
     [Theory]
     [InlineData(null, false)]
     [InlineData("token", true)]
-    public void Old_certificates_do_not_identify_a_dropped_user_that_the_backup_does_not_know(
+    public void Old_certificates_are_revoked_for_a_dropped_user_missing_from_the_backup(
         string? newAdminToken,
         bool coversAllNames
     )
@@ -19,9 +19,9 @@ public sealed class RestoreUserOptionsTests
         string[] dropped = coversAllNames ? [] : ["shop"];
         Assert.Equal(dropped, new RestoreUserOptions.UserChanges(dropped, newAdminToken).ApplyTo(state, now));
 
-        AccessRule[] admin = [new(Right.Admin, "")];
-        RestoredCluster.ChangeUsers(state, [new("shop", default, admin), new("other", default, admin)], now);
-        var validAfter = state.Access.Users.ToDictionary(user => user.Name, user => user.CertificatesAfterMs);
+        AccessRule[] admin = [new(Permission.Admin, "")];
+        ClusterRestore.ChangeUsers(state, [new("shop", default, admin), new("other", default, admin)], now);
+        var validAfter = state.Access.Users.ToDictionary(user => user.Name, user => user.CertificateCutoffMs);
         Assert.Equal(now.ToUnixTimeMilliseconds(), validAfter["shop"]);
         Assert.Equal(coversAllNames ? now.ToUnixTimeMilliseconds() : 0, validAfter["other"]);
     }
@@ -34,10 +34,10 @@ public sealed class RestoreUserOptionsTests
         var earlier = DropAll("first-token");
         var later = DropAll("second-token");
 
-        Assert.False(state.Access.Allows(earlier.CertificatePrincipal, Right.Admin, ""));
+        Assert.False(state.Access.IsAllowed(earlier.CertificatePrincipal, Permission.Admin, ""));
         Assert.Equal(
-            (RestoreUserOptions.NewAdmin, now.ToUnixTimeMilliseconds()),
-            (later.Name, later.CertificatesAfterMs)
+            (RestoreUserOptions.NewAdminName, now.ToUnixTimeMilliseconds()),
+            (later.Name, later.CertificateCutoffMs)
         );
 
         AccessUser DropAll(string token)

@@ -7,14 +7,17 @@ namespace Ordo.Cli.Tests;
 public sealed class VersionTests
 {
     [Fact]
-    public async Task The_program_and_its_members_tell_the_version_of_the_repository()
+    public async Task Version_option_prints_the_repository_version()
     {
-        Assert.Equal([ProductVersion.Text], (await RunningProgram.RunOrdoAsync("/", "--version")).Succeeded());
-        var named = XDocument
+        Assert.Equal(
+            [ProductVersion.InformationalVersion],
+            (await TestProcess.RunOrdoAsync("/", "--version")).AssertSuccess()
+        );
+        var versionPrefix = XDocument
             .Load(Path.Combine(Repository.Root, "Directory.Build.props"))
             .Descendants("VersionPrefix")
             .Single()
             .Value;
-        Assert.Equal(named, ProductVersion.Text.Split('+')[0]); // The commit stands behind it, where git knows one.
+        Assert.Equal(versionPrefix, ProductVersion.InformationalVersion.Split('+')[0]); // The commit stands behind it, where git knows one.
     }
 }

@@ -11,7 +11,7 @@ namespace Ordo.EndToEnd.Tests;
 /// <summary>Whatever is wrong, one clear line says so, and everybody else goes on.</summary>
 public sealed class BadInputTests
 {
-    private const string OtherCluster = "belongs to cluster";
+    private const string ClusterMismatchMessage = "belongs to cluster";
 
     [Theory]
     [InlineData("is missing", new string[0])]
@@ -43,42 +43,45 @@ public sealed class BadInputTests
     [InlineData("--members must be 1 to 9, not '10'", "up", "--members", "10")]
     [InlineData("--host must be a name or an address, without a port, not ''", "certs", "dev", "--host", "")]
     [InlineData("--host must be a name or an address, without a port, not 'a b'", "certs", "dev", "--host", "a b")]
-    public async Task A_call_that_makes_no_sense_is_one_line_and_exit_code_2(string words, params string[] arguments)
+    public async Task Invalid_arguments_report_one_error_and_exit_with_code_2(
+        string expectedError,
+        params string[] arguments
+    )
     {
         using var folder = new TemporaryFolder();
-        (await RunningProgram.RunOrdoAsync(folder.Path, arguments)).SaysOnly(2, "ordo: ", words);
+        (await TestProcess.RunOrdoAsync(folder.Path, arguments)).AssertSingleError(2, "ordo: ", expectedError);
         Assert.Empty(Directory.GetFileSystemEntries(folder.Path));
     }
 
     [Fact]
-    public async Task Servers_in_the_environment_that_make_no_sense_are_one_line_too()
+    public async Task Invalid_ORDO_SERVER_reports_one_error()
     {
         var environment = new Dictionary<string, string> { ["ORDO_SERVER"] = "nowhere" };
-        var next = await RunningProgram.RunAsync(
+        var next = await TestProcess.RunAsync(
             Path.GetTempPath(),
-            Repository.Ordo,
+            Repository.OrdoExecutable,
             ["next", "invoices"],
             environment
         );
-        next.SaysOnly(2, "ORDO_SERVER", "host:port", "'nowhere'");
+        next.AssertSingleError(2, "ORDO_SERVER", "host:port", "'nowhere'");
     }
 
     [Fact]
-    public async Task A_path_without_a_log_is_one_line()
+    public async Task Wal_command_reports_a_path_without_a_log()
     {
         using var folder = new TemporaryFolder();
-        (await RunningProgram.RunOrdoAsync(folder.Path, "wal", "nowhere")).SaysOnly(
+        (await TestProcess.RunOrdoAsync(folder.Path, "wal", "nowhere")).AssertSingleError(
             1,
             "no 'nowhere'",
             "ordo-data/member-1"
         );
-        (await RunningProgram.RunOrdoAsync(folder.Path, "wal", ".")).SaysOnly(1, "no log in '.'");
+        (await TestProcess.RunOrdoAsync(folder.Path, "wal", ".")).AssertSingleError(1, "no log in '.'");
     }
 
     [Fact]
-    public async Task Every_verb_has_help_with_an_example()
+    public async Task Every_command_has_help_with_an_example()
     {
-        string[] verbs =
+        string[] commands =
         [
             "up",
             "serve",
@@ -112,126 +115,133 @@ public sealed class BadInputTests
             "demo",
             "completion",
         ];
-        foreach (var verb in verbs)
+        foreach (var command in commands)
         {
             var help = (
-                await RunningProgram.RunOrdoAsync(Path.GetTempPath(), [.. verb.Split(' '), "--help"])
-            ).Succeeded();
+                await TestProcess.RunOrdoAsync(Path.GetTempPath(), [.. command.Split(' '), "--help"])
+            ).AssertSuccess();
             var examples = help.SkipWhile(line => line != "Examples:");
-            Assert.Contains(examples, line => line.StartsWith($"  ordo {verb}", StringComparison.Ordinal));
+            Assert.Contains(examples, line => line.StartsWith($"  ordo {command}", StringComparison.Ordinal));
         }
     }
 
     [Fact]
-    public async Task In_a_terminal_a_sequence_is_removed_when_its_name_was_typed_once_more()
+    public async Task Removing_a_sequence_in_a_terminal_requires_retyping_its_name()
     {
-        await using var cluster = await UpCluster.StartAsync(members: 1);
-        await cluster.PrintedAsync("next", "tickets");
-        var other = await InTerminalAsync("other\n");
-        Assert.Contains(other.Output, line => line.Contains("nothing was removed", StringComparison.Ordinal));
-        Assert.Equal(["2"], await cluster.PrintedAsync("next", "tickets"));
-        var same = await InTerminalAsync("tickets\n");
-        Assert.Equal((1, 0), (other.ExitCode, same.ExitCode));
-        (await cluster.OrdoAsync("next", "tickets")).SaysOnly(1, "was removed", "start 3");
+        await using var cluster = await OrdoUpCluster.StartAsync(members: 1);
+        await cluster.GetOutputAsync("next", "tickets");
+        var mismatched = await RemoveInTerminalAsync("other\n");
+        Assert.Contains(mismatched.OutputLines, line => line.Contains("nothing was removed", StringComparison.Ordinal));
+        Assert.Equal(["2"], await cluster.GetOutputAsync("next", "tickets"));
+        var confirmed = await RemoveInTerminalAsync("tickets\n");
+        Assert.Equal((1, 0), (mismatched.ExitCode, confirmed.ExitCode));
+        (await cluster.RunOrdoAsync("next", "tickets")).AssertSingleError(1, "was removed", "start 3");
 
-        Task<Finished> InTerminalAsync(string input) =>
-            RunningProgram.RunAsync(
+        Task<ProcessResult> RemoveInTerminalAsync(string input) =>
+            TestProcess.RunAsync(
                 Path.GetTempPath(),
                 "script",
-                ["-qec", $"'{Repository.Ordo}' seq rm tickets --server {cluster.Member(1).Address}", "/dev/null"],
+                [
+                    "-qec",
+                    $"'{Repository.OrdoExecutable}' seq rm tickets --server {cluster.GetMember(1).Address}",
+                    "/dev/null",
+                ],
                 input: input
             );
     }
 
     [Fact]
-    public async Task Without_a_cluster_a_verb_says_how_to_get_one()
+    public async Task Command_suggests_ordo_up_when_no_cluster_is_running()
     {
-        var port = FreePorts.Tcp();
-        var next = await RunningProgram.RunOrdoAsync(
+        var port = FreePorts.AllocateTcp();
+        var next = await TestProcess.RunOrdoAsync(
             Path.GetTempPath(),
             "next",
             "invoices",
             "--server",
             $"127.0.0.1:{port}"
         );
-        next.SaysOnly(1, $"127.0.0.1:{port}", "ordo up");
+        next.AssertSingleError(1, $"127.0.0.1:{port}", "ordo up");
     }
 
     [Fact]
-    public async Task What_a_member_refuses_is_its_sentence_and_exit_code_1()
+    public async Task Rejected_request_prints_the_server_message_and_exits_with_code_1()
     {
-        await using var cluster = await UpCluster.StartAsync();
-        (await cluster.OrdoAsync("seq", "show", "nothing")).SaysOnly(1, "no sequence 'nothing'");
+        await using var cluster = await OrdoUpCluster.StartAsync();
+        (await cluster.RunOrdoAsync("seq", "show", "nothing")).AssertSingleError(1, "no sequence 'nothing'");
         Assert.Equal(
             ["created tickets"],
-            await cluster.PrintedAsync("seq", "create", "tickets", "--start", "100", "--step", "10")
+            await cluster.GetOutputAsync("seq", "create", "tickets", "--start", "100", "--step", "10")
         );
         Assert.Equal(
             ["exists tickets"],
-            await cluster.PrintedAsync("seq", "create", "tickets", "--start", "100", "--step", "10")
+            await cluster.GetOutputAsync("seq", "create", "tickets", "--start", "100", "--step", "10")
         );
-        (await cluster.OrdoAsync("seq", "create", "tickets", "--start", "1")).SaysOnly(1, "exists with start 100");
-        Assert.Equal(["100", "110", "120"], await cluster.PrintedAsync("next", "tickets", "--count", "3"));
-        var shown = await cluster.PrintedAsync(
+        (await cluster.RunOrdoAsync("seq", "create", "tickets", "--start", "1")).AssertSingleError(
+            1,
+            "exists with start 100"
+        );
+        Assert.Equal(["100", "110", "120"], await cluster.GetOutputAsync("next", "tickets", "--count", "3"));
+        var output = await cluster.GetOutputAsync(
             "seq",
             "show",
             "tickets",
             "--local",
             "--server",
-            cluster.Member(1).Address
+            cluster.GetMember(1).Address
         );
-        Assert.Contains("last: 120", shown);
-        Assert.Equal(["name     last  step", "tickets  120   10"], await cluster.PrintedAsync("seq", "ls"));
+        Assert.Contains("last: 120", output);
+        Assert.Equal(["name     last  step", "tickets  120   10"], await cluster.GetOutputAsync("seq", "ls"));
         Assert.Equal(
             ["tickets keeps new keys for 36 hours"],
-            await cluster.PrintedAsync("seq", "set", "tickets", "--key-retention", "36h")
+            await cluster.GetOutputAsync("seq", "set", "tickets", "--key-retention", "36h")
         );
-        Assert.Contains("keys kept for: 36 hours", await cluster.PrintedAsync("seq", "show", "tickets"));
-        Assert.Equal(["removed tickets"], await cluster.PrintedAsync("seq", "rm", "tickets", "--yes"));
-        (await cluster.OrdoAsync("seq", "rm", "tickets", "--yes")).SaysOnly(1, "no sequence 'tickets'");
-        (await cluster.OrdoAsync("next", "tickets")).SaysOnly(1, "was removed", "start 130");
+        Assert.Contains("keys kept for: 36 hours", await cluster.GetOutputAsync("seq", "show", "tickets"));
+        Assert.Equal(["removed tickets"], await cluster.GetOutputAsync("seq", "rm", "tickets", "--yes"));
+        (await cluster.RunOrdoAsync("seq", "rm", "tickets", "--yes")).AssertSingleError(1, "no sequence 'tickets'");
+        (await cluster.RunOrdoAsync("next", "tickets")).AssertSingleError(1, "was removed", "start 130");
         Assert.Equal(
             ["created tickets; the one that was removed would have gone on with 130"],
-            await cluster.PrintedAsync("seq", "create", "tickets")
+            await cluster.GetOutputAsync("seq", "create", "tickets")
         );
     }
 
     [Fact]
-    public async Task A_taken_port_ends_up_before_anything_is_started()
+    public async Task Up_fails_before_starting_anything_if_a_port_is_in_use()
     {
         using var folder = new TemporaryFolder();
-        var basePort = MemberPorts.Base(3);
-        using var taken = new TcpListener(IPAddress.Loopback, basePort + 20);
-        taken.Start();
-        var up = await RunningProgram.RunOrdoAsync(folder.Path, "up", "--base-port", $"{basePort}");
-        up.SaysOnly(1, $"127.0.0.1:{basePort + 20} is taken");
+        var basePort = MemberPorts.AllocateBasePort(3);
+        using var listener = new TcpListener(IPAddress.Loopback, basePort + 20);
+        listener.Start();
+        var up = await TestProcess.RunOrdoAsync(folder.Path, "up", "--base-port", $"{basePort}");
+        up.AssertSingleError(1, $"127.0.0.1:{basePort + 20} is taken");
         Assert.Empty(Directory.GetFileSystemEntries(folder.Path));
     }
 
     [Theory]
     [InlineData("page")]
     [InlineData("/proc/ordo")]
-    public async Task A_place_that_cannot_hold_data_is_one_line(string data)
+    public async Task Unwritable_data_directory_reports_one_error(string data)
     {
         using var folder = new TemporaryFolder();
         await File.WriteAllTextAsync(Path.Combine(folder.Path, "page"), "text", TestContext.Current.CancellationToken);
-        var up = await RunningProgram.RunOrdoAsync(
+        var up = await TestProcess.RunOrdoAsync(
             folder.Path,
             "up",
             "--data",
             data,
             "--base-port",
-            $"{MemberPorts.Base(3)}"
+            $"{MemberPorts.AllocateBasePort(3)}"
         );
-        up.SaysOnly(1, $"'{data}' cannot hold the data", "Give --data a directory that can be written");
+        up.AssertSingleError(1, $"'{data}' cannot hold the data", "Give --data a directory that can be written");
     }
 
     [Fact]
-    public async Task An_address_of_another_machine_is_one_line()
+    public async Task Nonlocal_listen_address_reports_one_error()
     {
-        await using var cluster = await ServedCluster.StartAsync(3);
+        await using var cluster = await OrdoServeCluster.StartAsync(3);
         await cluster.KillAsync(2);
-        var serve = await RunningProgram.RunOrdoAsync(
+        var serve = await TestProcess.RunOrdoAsync(
             cluster.Folder,
             "serve",
             "--member",
@@ -239,15 +249,15 @@ public sealed class BadInputTests
             "--set",
             "listen=192.0.2.1"
         );
-        serve.SaysOnly(1, "ordo: ", "address");
+        serve.AssertSingleError(1, "ordo: ", "address");
     }
 
     [Fact]
-    public async Task A_second_up_over_the_same_data_is_refused_and_the_first_goes_on()
+    public async Task Second_up_on_the_same_data_fails_and_the_first_keeps_running()
     {
-        await using var cluster = await UpCluster.StartAsync();
-        (await RunningProgram.RunOrdoAsync(cluster.Folder, "up")).SaysOnly(1, "in use");
-        var member = await RunningProgram.RunOrdoAsync(
+        await using var cluster = await OrdoUpCluster.StartAsync();
+        (await TestProcess.RunOrdoAsync(cluster.Folder, "up")).AssertSingleError(1, "in use");
+        var member = await TestProcess.RunOrdoAsync(
             cluster.Folder,
             "serve",
             "--config",
@@ -255,95 +265,109 @@ public sealed class BadInputTests
             "--member",
             "1"
         );
-        member.SaysOnly(1, "in use");
-        Assert.Equal(1, (await cluster.Member(1).NextAsync("invoices")).First);
+        member.AssertSingleError(1, "in use");
+        Assert.Equal(1, (await cluster.GetMember(1).NextAsync("invoices")).FirstId);
     }
 
     [Fact]
-    public async Task Up_over_data_of_another_kind_says_what_is_there()
+    public async Task Up_reports_options_that_conflict_with_existing_data()
     {
-        await using var cluster = await UpCluster.StartAsync();
-        await cluster.Up.StopAsync();
-        (await RunningProgram.RunOrdoAsync(cluster.Folder, "up", "--members", "5")).SaysOnly(
+        await using var cluster = await OrdoUpCluster.StartAsync();
+        await cluster.UpProcess.StopAsync();
+        (await TestProcess.RunOrdoAsync(cluster.Folder, "up", "--members", "5")).AssertSingleError(
             2,
             "cluster of 3 members, not of 5"
         );
-        (await RunningProgram.RunOrdoAsync(cluster.Folder, "up", "--base-port", "7000")).SaysOnly(2, "has other ports");
+        (await TestProcess.RunOrdoAsync(cluster.Folder, "up", "--base-port", "7000")).AssertSingleError(
+            2,
+            "has other ports"
+        );
     }
 
     [Fact]
-    public async Task Garbage_on_every_port_harms_nobody()
+    public async Task Members_survive_random_bytes_on_every_port()
     {
         var random = new Random(TestSeed.Get());
-        await using var cluster = await UpCluster.StartAsync();
+        await using var cluster = await OrdoUpCluster.StartAsync();
         foreach (var member in cluster.Members)
         {
-            foreach (var port in new[] { member.Port, member.PeerPort })
+            foreach (var port in new[] { member.ApiPort, member.PeerPort })
             {
                 foreach (var length in new[] { 0, 1, 7, 8, 9, 100, 10_000 })
                 {
                     var garbage = new byte[length];
                     random.NextBytes(garbage);
-                    await TalkAsync(port, garbage, ends: true);
+                    await SendRawAsync(port, garbage, shutdownSend: true);
                 }
             }
         }
 
-        Assert.Equal(1, (await cluster.Member(2).NextAsync("invoices")).First);
+        Assert.Equal(1, (await cluster.GetMember(2).NextAsync("invoices")).FirstId);
         foreach (var member in cluster.Members)
         {
-            await Until.TrueAsync($"member {member.Id} is ready", member.IsReadyAsync);
+            await Eventually.TrueAsync($"member {member.Id} is ready", member.IsReadyAsync);
         }
     }
 
     [Fact]
-    public async Task A_peer_of_another_cluster_is_refused_with_a_sentence()
+    public async Task Peer_from_another_cluster_is_rejected_and_logged()
     {
-        await using var cluster = await UpCluster.StartAsync();
-        var marks = cluster.Members.ToDictionary(member => new MemberId(member.Id), _ => Guid.NewGuid());
+        await using var cluster = await OrdoUpCluster.StartAsync();
+        var directoryIds = cluster.Members.ToDictionary(member => new MemberId(member.Id), _ => Guid.NewGuid());
         var (from, to) = (new MemberId(2), new MemberId(1));
-        var hello = new ByteWriter();
-        HelloCodec.Write(hello, new Hello(from, to, marks[from], Roster.Formed(Guid.NewGuid(), marks)));
-
-        var answer = new ReadOnlySequence<byte>(
-            await TalkAsync(cluster.Member(1).PeerPort, hello.Written.ToArray(), ends: false)
+        var handshake = new ByteWriter();
+        HandshakeCodec.Write(
+            handshake,
+            new Handshake(
+                from,
+                to,
+                directoryIds[from],
+                ClusterConfiguration.CreateInitial(Guid.NewGuid(), directoryIds)
+            )
         );
-        Assert.Equal(FrameRead.Frame, FrameCodec.TryRead(ref answer, out _));
-        Assert.True(answer.IsEmpty, "The connection is closed behind the greeting.");
-        await Until.TrueAsync("the refusal is logged", () => cluster.Up.Errors.Any(Tells));
-        Assert.Equal(1, (await cluster.Member(1).NextAsync("invoices")).First);
+
+        var response = new ReadOnlySequence<byte>(
+            await SendRawAsync(cluster.GetMember(1).PeerPort, handshake.WrittenSpan.ToArray(), shutdownSend: false)
+        );
+        Assert.Equal(FrameReadStatus.Complete, FrameCodec.TryRead(ref response, out _));
+        Assert.True(response.IsEmpty, "The connection is closed behind the greeting.");
+        await Eventually.TrueAsync("the refusal is logged", () => cluster.UpProcess.ErrorLines.Any(IsClusterMismatch));
+        Assert.Equal(1, (await cluster.GetMember(1).NextAsync("invoices")).FirstId);
     }
 
     [Fact]
-    public async Task The_directory_of_another_cluster_keeps_a_member_out_and_the_others_go_on()
+    public async Task Member_with_the_directory_of_another_cluster_cannot_join()
     {
-        await using var stranger = await ServedCluster.StartAsync(3);
-        await stranger.KillAsync(2);
-        await using var cluster = await ServedCluster.StartAsync(3);
+        await using var otherCluster = await OrdoServeCluster.StartAsync(3);
+        await otherCluster.KillAsync(2);
+        await using var cluster = await OrdoServeCluster.StartAsync(3);
         await cluster.KillAsync(2);
-        Directory.Delete(cluster.DataOf(2), recursive: true);
-        Directory.Move(stranger.DataOf(2), cluster.DataOf(2));
+        Directory.Delete(cluster.GetDataDirectory(2), recursive: true);
+        Directory.Move(otherCluster.GetDataDirectory(2), cluster.GetDataDirectory(2));
 
         cluster.StartMember(2);
-        await cluster.LeaderAsync();
-        await Until.TrueAsync("somebody says so", () => cluster.ErrorsOf(2).Any(Tells));
-        Assert.False(await cluster.Member(2).IsReadyAsync());
-        Assert.Equal(1, (await cluster.Member(3).NextAsync("invoices")).First);
+        await cluster.WaitForLeaderAsync();
+        await Eventually.TrueAsync("somebody says so", () => cluster.GetErrorLines(2).Any(IsClusterMismatch));
+        Assert.False(await cluster.GetMember(2).IsReadyAsync());
+        Assert.Equal(1, (await cluster.GetMember(3).NextAsync("invoices")).FirstId);
     }
 
     [Fact]
-    public async Task A_log_of_a_newer_format_is_one_line_and_the_others_go_on()
+    public async Task Member_with_a_newer_log_format_exits_and_the_others_keep_serving()
     {
-        await using var cluster = await ServedCluster.StartAsync(3);
+        await using var cluster = await OrdoServeCluster.StartAsync(3);
         await cluster.KillAsync(3);
-        var segment = Directory.GetFiles(cluster.DataOf(3), "wal-*.log").Order(StringComparer.Ordinal).First();
-        MakeNewer(segment);
+        var segment = Directory
+            .GetFiles(cluster.GetDataDirectory(3), "wal-*.log")
+            .Order(StringComparer.Ordinal)
+            .First();
+        IncrementFormatVersion(segment);
 
-        var refused = cluster.StartMember(3);
-        Assert.Equal(1, await refused.ExitAsync());
-        Assert.Contains("start a newer ordo", refused.Errors[^1], StringComparison.Ordinal);
-        Assert.Equal(1, (await cluster.Member(1).NextAsync("invoices")).First);
-        (await RunningProgram.RunOrdoAsync(cluster.Folder, "serve", "--member", "4")).SaysOnly(
+        var process = cluster.StartMember(3);
+        Assert.Equal(1, await process.WaitForExitAsync());
+        Assert.Contains("start a newer ordo", process.ErrorLines[^1], StringComparison.Ordinal);
+        Assert.Equal(1, (await cluster.GetMember(1).NextAsync("invoices")).FirstId);
+        (await TestProcess.RunOrdoAsync(cluster.Folder, "serve", "--member", "4")).AssertSingleError(
             2,
             "member",
             "'4'",
@@ -352,32 +376,33 @@ public sealed class BadInputTests
     }
 
     [Fact]
-    public async Task A_voter_with_an_emptied_directory_neither_votes_nor_acknowledges()
+    public async Task Voter_with_an_emptied_directory_neither_votes_nor_acknowledges()
     {
-        await using var cluster = await UpCluster.StartAsync(3, "--processes");
-        Assert.Equal(1, (await cluster.Member(1).NextAsync("invoices")).First);
-        await cluster.Up.StopAsync();
+        await using var cluster = await OrdoUpCluster.StartAsync(3, "--processes");
+        Assert.Equal(1, (await cluster.GetMember(1).NextAsync("invoices")).FirstId);
+        await cluster.UpProcess.StopAsync();
         Directory.Delete(Path.Combine(cluster.Folder, "ordo-data", "member-3"), recursive: true);
 
-        await cluster.StartAgainAsync(ready: [1, 2]);
-        Assert.Equal(2, (await cluster.Member(1).NextAsync("invoices")).First);
-        await Until.TrueAsync("member 3 reports its empty directory", async () =>
+        await cluster.RestartAsync(membersToAwait: [1, 2]);
+        Assert.Equal(2, (await cluster.GetMember(1).NextAsync("invoices")).FirstId);
+        await Eventually.TrueAsync("member 3 reports its empty directory", async () =>
         {
-            var readiness = await cluster.Member(3).TrySendAsync(HttpMethod.Get, "health/ready");
+            var readiness = await cluster.GetMember(3).TrySendAsync(HttpMethod.Get, "health/ready");
             Assert.NotEqual(HttpStatusCode.OK, readiness?.Status);
             return readiness is { Status: HttpStatusCode.ServiceUnavailable }
-                && readiness.Text.Contains("directory", StringComparison.Ordinal);
+                && readiness.Body.Contains("directory", StringComparison.Ordinal);
         });
 
         // With one more member gone there is no majority: the emptied one does not stand in for it.
         cluster.KillMember(2);
-        Assert.True((await cluster.Member(1).NextAsync("invoices")).IsToBeRetried);
+        Assert.True((await cluster.GetMember(1).NextAsync("invoices")).IsRetryable);
     }
 
-    private static bool Tells(string line) => line.Contains(OtherCluster, StringComparison.Ordinal);
+    private static bool IsClusterMismatch(string line) =>
+        line.Contains(ClusterMismatchMessage, StringComparison.Ordinal);
 
     /// <summary>Raises the format number of a file, with the checksum that belongs to it.</summary>
-    private static void MakeNewer(string path)
+    private static void IncrementFormatVersion(string path)
     {
         using var file = File.Open(path, FileMode.Open);
         var prefix = new byte[16];
@@ -398,7 +423,7 @@ public sealed class BadInputTests
     /// Sends bytes to a port, and says when it is told to that nothing follows; gives what comes back until the other
     /// side ends the connection.
     /// </summary>
-    private static async Task<byte[]> TalkAsync(int port, byte[] bytes, bool ends)
+    private static async Task<byte[]> SendRawAsync(int port, byte[] bytes, bool shutdownSend)
     {
         using var client = new TcpClient();
         await client.ConnectAsync(IPAddress.Loopback, port, TestContext.Current.CancellationToken);
@@ -407,7 +432,7 @@ public sealed class BadInputTests
         try
         {
             await stream.WriteAsync(bytes, TestContext.Current.CancellationToken);
-            if (ends)
+            if (shutdownSend)
             {
                 client.Client.Shutdown(SocketShutdown.Send);
             }

@@ -9,24 +9,36 @@ namespace Ordo.EndToEnd.Tests;
 /// </summary>
 public sealed class BenchTests
 {
-    private static readonly string[] Short = ["bench", "next", "--seconds", "1", "--warm-up", "0.1", "--callers"];
+    private static readonly string[] ShortRunArguments =
+    [
+        "bench",
+        "next",
+        "--seconds",
+        "1",
+        "--warm-up",
+        "0.1",
+        "--callers",
+    ];
 
     /// <summary>What only the founders measure with: <c>ordo</c> with more verbs.</summary>
-    private static readonly string Benchmarks = Repository.Built("Ordo.Benchmarks", "Ordo.Benchmarks");
+    private static readonly string BenchmarksExecutable = Repository.GetExecutablePath(
+        "Ordo.Benchmarks",
+        "Ordo.Benchmarks"
+    );
 
     [Fact]
-    public async Task It_measures_a_cluster_of_its_own_and_leaves_nothing()
+    public async Task Benchmarks_a_temporary_cluster_and_cleans_up()
     {
         using var folder = new TemporaryFolder();
-        string[] bench = [.. Short, "1,8", "--data", "data", "--json"];
-        var told = Read(Assert.Single((await RunningProgram.RunOrdoAsync(folder.Path, bench)).Succeeded()));
+        string[] bench = [.. ShortRunArguments, "1,8", "--data", "data", "--json"];
+        var report = ParseJson(Assert.Single((await TestProcess.RunOrdoAsync(folder.Path, bench)).AssertSuccess()));
 
-        var results = told.GetProperty("results").EnumerateArray().ToList();
-        Assert.Equal([(1, "leader"), (1, "follower"), (8, "all")], results.Select(Run));
+        var results = report.GetProperty("results").EnumerateArray().ToList();
+        Assert.Equal([(1, "leader"), (1, "follower"), (8, "all")], results.Select(GetScenario));
         foreach (var result in results)
         {
             foreach (
-                var figure in new[]
+                var metric in new[]
                 {
                     "idsPerSecond",
                     "p50Ms",
@@ -39,11 +51,11 @@ public sealed class BenchTests
                 }
             )
             {
-                Assert.True(result.GetProperty(figure).GetDouble() > 0, figure);
+                Assert.True(result.GetProperty(metric).GetDouble() > 0, metric);
             }
         }
 
-        var members = told.GetProperty("members").EnumerateArray().ToList();
+        var members = report.GetProperty("members").EnumerateArray().ToList();
         Assert.Equal([1, 2, 3], members.Select(member => member.GetProperty("id").GetInt32()));
         Assert.All(members, member =>
             Assert.True(
@@ -51,63 +63,63 @@ public sealed class BenchTests
             )
         );
         Assert.All(members, member => Assert.NotEqual("tmpfs", member.GetProperty("fileSystem").GetString()));
-        Assert.Empty(told.GetProperty("faults").EnumerateArray());
+        Assert.Empty(report.GetProperty("faults").EnumerateArray());
         Assert.True(
-            told.GetProperty("checkedIds").GetInt64() >= results.Sum(result => result.GetProperty("ids").GetDouble())
+            report.GetProperty("checkedIds").GetInt64() >= results.Sum(result => result.GetProperty("ids").GetDouble())
         );
         Assert.Empty(Directory.GetFileSystemEntries(Path.Combine(folder.Path, "data")));
     }
 
     [Fact]
-    public async Task It_measures_a_cluster_that_runs_and_takes_its_sequences_away()
+    public async Task Benchmarks_a_running_cluster_and_removes_its_sequences()
     {
-        await using var cluster = await UpCluster.StartAsync();
+        await using var cluster = await OrdoUpCluster.StartAsync();
         var servers = string.Join(',', cluster.Members.Select(member => member.Address));
-        var printed = await cluster.PrintedAsync([.. Short, "6", "--count", "10", "--server", servers]);
-        Assert.StartsWith("callers", printed[0], StringComparison.Ordinal);
-        Assert.StartsWith("6 ", printed[1], StringComparison.Ordinal);
-        Assert.StartsWith("No id was lost or doubled: ", printed[^1], StringComparison.Ordinal);
-        Assert.Equal(["name  last  step"], await cluster.PrintedAsync("seq", "ls"));
+        var output = await cluster.GetOutputAsync([.. ShortRunArguments, "6", "--count", "10", "--server", servers]);
+        Assert.StartsWith("callers", output[0], StringComparison.Ordinal);
+        Assert.StartsWith("6 ", output[1], StringComparison.Ordinal);
+        Assert.StartsWith("No id was lost or doubled: ", output[^1], StringComparison.Ordinal);
+        Assert.Equal(["name  last  step"], await cluster.GetOutputAsync("seq", "ls"));
 
         (
-            await cluster.OrdoAsync([
-                .. Short,
+            await cluster.RunOrdoAsync([
+                .. ShortRunArguments,
                 "6",
                 "--server",
-                $"{cluster.Member(1).Address},{cluster.Member(1).Address}",
+                $"{cluster.GetMember(1).Address},{cluster.GetMember(1).Address}",
             ])
-        ).SaysOnly(1, "named twice");
+        ).AssertSingleError(1, "named twice");
     }
 
     [Fact]
-    public async Task Members_come_back_over_what_they_gave()
+    public async Task Restart_benchmark_reports_metrics_for_every_member()
     {
-        var told = await BenchmarkAsync("restart", "--ids", "2000");
-        Assert.Equal(2001, told.GetProperty("ids").GetInt32());
-        var members = told.GetProperty("members").EnumerateArray().ToList();
+        var report = await RunBenchmarkAsync("restart", "--ids", "2000");
+        Assert.Equal(2001, report.GetProperty("ids").GetInt32());
+        var members = report.GetProperty("members").EnumerateArray().ToList();
         Assert.Equal([1, 2, 3], members.Select(member => member.GetProperty("id").GetInt32()));
-        foreach (var figure in new[] { "residentBytes", "diskBytes", "readyMs" })
+        foreach (var metric in new[] { "residentBytes", "diskBytes", "readyMs" })
         {
-            Assert.All(members, member => Assert.True(member.GetProperty(figure).GetDouble() > 0, figure));
+            Assert.All(members, member => Assert.True(member.GetProperty(metric).GetDouble() > 0, metric));
         }
     }
 
     [Fact]
-    public async Task It_measures_a_member_inside_its_process_and_leaves_nothing()
+    public async Task Embedded_benchmark_reports_results_and_cleans_up()
     {
-        var told = await BenchmarkAsync("embedded", "--seconds", "0.5", "--warm-up", "0.1", "--callers", "1,8");
+        var report = await RunBenchmarkAsync("embedded", "--seconds", "0.5", "--warm-up", "0.1", "--callers", "1,8");
         Assert.Equal(
             [(1, "leader"), (8, "all")],
-            told.GetProperty("results").GetProperty("embedded").EnumerateArray().Select(Run)
+            report.GetProperty("results").GetProperty("embedded").EnumerateArray().Select(GetScenario)
         );
-        Assert.True(told.GetProperty("checkedIds").GetInt64() > 0);
+        Assert.True(report.GetProperty("checkedIds").GetInt64() > 0);
     }
 
     [Fact]
-    public async Task Beside_etcd_it_tells_the_ratio()
+    public async Task Etcd_benchmark_reports_the_ratio()
     {
         Prerequisite.RequirePrograms("etcd");
-        var told = await BenchmarkAsync(
+        var report = await RunBenchmarkAsync(
             "etcd",
             "--seconds",
             "1",
@@ -118,50 +130,50 @@ public sealed class BenchTests
             "--rounds",
             "2"
         );
-        foreach (var load in new[] { "ordo", "etcd" })
+        foreach (var system in new[] { "ordo", "etcd" })
         {
             Assert.Equal(
                 (4, "all"),
-                Run(Assert.Single(told.GetProperty("results").GetProperty(load).EnumerateArray()))
+                GetScenario(Assert.Single(report.GetProperty("results").GetProperty(system).EnumerateArray()))
             );
         }
 
-        Assert.True(Assert.Single(told.GetProperty("ratios").EnumerateArray()).GetDouble() > 0);
+        Assert.True(Assert.Single(report.GetProperty("ratios").EnumerateArray()).GetDouble() > 0);
     }
 
     [Theory]
     [InlineData(3, "bench", "next")]
     [InlineData(9, "etcd")] // A shell keeps each process of etcd.
-    public async Task A_stop_in_the_middle_ends_the_members_and_removes_their_data(int expected, params string[] verb)
+    public async Task Interrupt_stops_the_members_and_removes_their_data(int expectedProcesses, params string[] command)
     {
-        if (verb is ["etcd"])
+        if (command is ["etcd"])
         {
             Prerequisite.RequirePrograms("etcd");
         }
 
         using var folder = new TemporaryFolder();
-        var program = verb is ["etcd"] ? Benchmarks : Repository.Ordo;
+        var program = command is ["etcd"] ? BenchmarksExecutable : Repository.OrdoExecutable;
 
         // A group of its own, so that Ctrl-C reaches the members, too, and not these tests.
-        string[] arguments = [.. verb, "--seconds", "60", "--callers", "4", "--data", "."];
-        await using var bench = RunningProgram.StartGroup(folder.Path, program, arguments);
+        string[] arguments = [.. command, "--seconds", "60", "--callers", "4", "--data", "."];
+        await using var bench = TestProcess.StartProcessGroup(folder.Path, program, arguments);
         IReadOnlyList<int> processes = [];
-        await Until.TrueAsync("each member has a log", () =>
-            (processes = Signals.DescendantsOf(bench.Id)).Count == expected
+        await Eventually.TrueAsync("each member has a log", () =>
+            (processes = UnixProcess.GetDescendants(bench.Id)).Count == expectedProcesses
             && Directory.GetFiles(folder.Path, "wal-*", SearchOption.AllDirectories).Length >= 3
         );
         Assert.Equal(1, await bench.InterruptGroupAsync());
-        Assert.Contains("Stopped before the end", Assert.Single(bench.Errors), StringComparison.Ordinal);
-        Assert.Empty(bench.Output);
+        Assert.Contains("Stopped before the end", Assert.Single(bench.ErrorLines), StringComparison.Ordinal);
+        Assert.Empty(bench.OutputLines);
         Assert.Empty(Directory.GetFileSystemEntries(folder.Path));
-        Assert.All(processes, process => Assert.True(Signals.IsGone(process)));
+        Assert.All(processes, process => Assert.True(UnixProcess.HasExited(process)));
     }
 
     [Fact]
-    public async Task A_stop_in_the_middle_takes_its_sequences_out_of_a_cluster_that_goes_on()
+    public async Task Interrupt_removes_the_sequences_from_a_running_cluster()
     {
-        await using var cluster = await UpCluster.StartAsync(1);
-        await using var bench = RunningProgram.Ordo(
+        await using var cluster = await OrdoUpCluster.StartAsync(1);
+        await using var bench = TestProcess.StartOrdo(
             cluster.Folder,
             "bench",
             "next",
@@ -170,55 +182,58 @@ public sealed class BenchTests
             "--callers",
             "4",
             "--server",
-            cluster.Member(1).Address
+            cluster.GetMember(1).Address
         );
-        await Until.TrueAsync("it takes ids", async () => (await cluster.PrintedAsync("seq", "ls")).Count > 1);
+        await Eventually.TrueAsync("it takes ids", async () => (await cluster.GetOutputAsync("seq", "ls")).Count > 1);
         Assert.Equal(1, await bench.StopAsync());
-        Assert.Contains("Stopped before the end", Assert.Single(bench.Errors), StringComparison.Ordinal);
-        Assert.Equal(["name  last  step"], await cluster.PrintedAsync("seq", "ls"));
+        Assert.Contains("Stopped before the end", Assert.Single(bench.ErrorLines), StringComparison.Ordinal);
+        Assert.Equal(["name  last  step"], await cluster.GetOutputAsync("seq", "ls"));
     }
 
     [Fact]
-    public async Task A_member_that_cannot_start_is_quoted()
+    public async Task Reports_the_error_of_a_member_that_fails_to_start()
     {
-        var wrong = new Dictionary<string, string> { ["ORDO_ELECTION__TIMEOUTMINMS"] = "1" };
+        var invalidEnvironment = new Dictionary<string, string> { ["ORDO_ELECTION__TIMEOUTMINMS"] = "1" };
         using var folder = new TemporaryFolder();
-        (await RunningProgram.RunAsync(folder.Path, Repository.Ordo, ["bench", "next", "--data", "."], wrong)).SaysOnly(
-            1,
-            "ended at its start: exit code 2: ",
-            "election:timeoutMinMs"
-        );
+        (
+            await TestProcess.RunAsync(
+                folder.Path,
+                Repository.OrdoExecutable,
+                ["bench", "next", "--data", "."],
+                invalidEnvironment
+            )
+        ).AssertSingleError(1, "ended at its start: exit code 2: ", "election:timeoutMinMs");
         Assert.Empty(Directory.GetFileSystemEntries(folder.Path));
     }
 
     [Fact]
-    public async Task Members_with_their_data_in_memory_are_not_measured()
+    public async Task Rejects_a_cluster_whose_data_is_on_tmpfs()
     {
         Prerequisite.Require(Directory.Exists("/dev/shm"), "the directory /dev/shm");
         var data = $"/dev/shm/ordo-e2e-{Guid.NewGuid():N}";
-        await using var cluster = await UpCluster.StartAsync(1, "--data", data);
-        (await cluster.OrdoAsync("bench", "next", "--server", cluster.Member(1).Address)).SaysOnly(
+        await using var cluster = await OrdoUpCluster.StartAsync(1, "--data", data);
+        (await cluster.RunOrdoAsync("bench", "next", "--server", cluster.GetMember(1).Address)).AssertSingleError(
             1,
-            $"The data of {cluster.Member(1).Address} is in memory (tmpfs)"
+            $"The data of {cluster.GetMember(1).Address} is in memory (tmpfs)"
         );
         Directory.Delete(data, recursive: true);
     }
 
     [Fact]
-    public async Task Memory_is_no_disk()
+    public async Task Rejects_a_data_directory_on_tmpfs()
     {
         Prerequisite.Require(Directory.Exists("/dev/shm"), "the directory /dev/shm");
         (
-            await RunningProgram.RunOrdoAsync(Path.GetTempPath(), "bench", "next", "--data", "/dev/shm/not-there")
-        ).SaysOnly(1, "'/dev/shm/not-there' is in memory (tmpfs)", "--data");
+            await TestProcess.RunOrdoAsync(Path.GetTempPath(), "bench", "next", "--data", "/dev/shm/not-there")
+        ).AssertSingleError(1, "'/dev/shm/not-there' is in memory (tmpfs)", "--data");
         Assert.False(Directory.Exists("/dev/shm/not-there"));
     }
 
     [Fact]
-    public async Task Without_etcd_one_line_names_its_package()
+    public async Task Missing_etcd_error_names_the_package_to_install()
     {
-        var nowhere = new Dictionary<string, string> { ["PATH"] = "/nowhere" };
-        (await RunningProgram.RunAsync(Path.GetTempPath(), Benchmarks, ["etcd"], nowhere)).SaysOnly(
+        var environment = new Dictionary<string, string> { ["PATH"] = "/nowhere" };
+        (await TestProcess.RunAsync(Path.GetTempPath(), BenchmarksExecutable, ["etcd"], environment)).AssertSingleError(
             1,
             "package etcd-server"
         );
@@ -238,29 +253,33 @@ public sealed class BenchTests
     [InlineData("leave them out", "bench", "next", "--members", "3", "--server", "7410")]
     [InlineData("host:port", "bench", "next", "--server", "nowhere")]
     [InlineData("--sekunden", "bench", "next", "--sekunden", "1")]
-    public async Task A_call_that_makes_no_sense_is_one_line(string words, params string[] arguments) =>
-        (await RunningProgram.RunOrdoAsync(Path.GetTempPath(), arguments)).SaysOnly(2, "ordo: ", words);
+    public async Task Invalid_arguments_report_one_error(string expectedError, params string[] arguments) =>
+        (await TestProcess.RunOrdoAsync(Path.GetTempPath(), arguments)).AssertSingleError(2, "ordo: ", expectedError);
 
     [Fact]
-    public async Task A_cluster_that_does_not_answer_is_one_line()
+    public async Task Unreachable_cluster_reports_one_error()
     {
-        var port = FreePorts.Tcp();
+        var port = FreePorts.AllocateTcp();
         (
-            await RunningProgram.RunOrdoAsync(Path.GetTempPath(), "bench", "next", "--server", $"127.0.0.1:{port}")
-        ).SaysOnly(1, $"127.0.0.1:{port}");
+            await TestProcess.RunOrdoAsync(Path.GetTempPath(), "bench", "next", "--server", $"127.0.0.1:{port}")
+        ).AssertSingleError(1, $"127.0.0.1:{port}");
     }
 
     /// <summary>What one of the founders' benchmarks tells, which leaves nothing behind.</summary>
-    private static async Task<JsonElement> BenchmarkAsync(params string[] arguments)
+    private static async Task<JsonElement> RunBenchmarkAsync(params string[] arguments)
     {
         using var folder = new TemporaryFolder();
-        var done = await RunningProgram.RunAsync(folder.Path, Benchmarks, [.. arguments, "--data", ".", "--json"]);
+        var result = await TestProcess.RunAsync(
+            folder.Path,
+            BenchmarksExecutable,
+            [.. arguments, "--data", ".", "--json"]
+        );
         Assert.Empty(Directory.GetFileSystemEntries(folder.Path));
-        return Read(Assert.Single(done.Succeeded()));
+        return ParseJson(Assert.Single(result.AssertSuccess()));
     }
 
-    private static JsonElement Read(string line) => JsonDocument.Parse(line).RootElement;
+    private static JsonElement ParseJson(string line) => JsonDocument.Parse(line).RootElement;
 
-    private static (int Callers, string? At) Run(JsonElement result) =>
+    private static (int Callers, string? Target) GetScenario(JsonElement result) =>
         (result.GetProperty("callers").GetInt32(), result.GetProperty("at").GetString());
 }

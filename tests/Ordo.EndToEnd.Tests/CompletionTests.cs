@@ -7,7 +7,7 @@ public sealed class CompletionTests
     /// What bash itself does when the tabulator is pressed at the end of the line; words stand there as they were
     /// typed.
     /// </summary>
-    private const string Press = """
+    private const string TabCompletionScript = """
         source <("$ORDO" completion bash)
         [[ $(complete -p ordo) == *'-F _ordo ordo' ]] || exit 3
         COMP_LINE=$LINE COMP_POINT=${#LINE}
@@ -26,16 +26,16 @@ public sealed class CompletionTests
     [InlineData("ordo completion ", "bash pwsh zsh")]
     [InlineData("ordo serve --until", "")]
     [InlineData("ordo nothing", "")]
-    public async Task Bash_completes_what_is_typed(string line, string expected)
+    public async Task Bash_completes_commands_and_options(string line, string expected)
     {
-        Assert.Equal([expected], await Pressed(line));
+        Assert.Equal([expected], await CompleteAsync(line));
     }
 
     [Fact]
-    public async Task Bash_offers_every_verb_where_none_is_typed_yet()
+    public async Task Bash_offers_all_top_level_commands()
     {
         // The systems bring more of them.
-        var offered = Assert.Single(await Pressed("ordo ")).Split(' ');
+        var completions = Assert.Single(await CompleteAsync("ordo ")).Split(' ');
         Assert.Superset(
             new HashSet<string>([
                 "bench",
@@ -50,7 +50,7 @@ public sealed class CompletionTests
                 "up",
                 "wal",
             ]),
-            offered.ToHashSet()
+            completions.ToHashSet()
         );
     }
 
@@ -58,48 +58,48 @@ public sealed class CompletionTests
     [InlineData("./ordo bench n", "next")]
     [InlineData("~/ordo ne", "next")]
     [InlineData("~/ordo seq ", "check close create ls register release rm set show void")]
-    public async Task Bash_finds_a_program_that_was_typed_with_its_path(string line, string expected)
+    public async Task Bash_completes_when_the_program_is_given_by_path(string line, string expected)
     {
         using var folder = new TemporaryFolder();
-        File.CreateSymbolicLink(Path.Combine(folder.Path, "ordo"), Repository.Ordo);
-        var pressed = await RunningProgram.RunAsync(
+        File.CreateSymbolicLink(Path.Combine(folder.Path, "ordo"), Repository.OrdoExecutable);
+        var result = await TestProcess.RunAsync(
             folder.Path,
             "/bin/bash",
-            ["-c", Press],
-            EnvironmentOf(line, folder.Path)
+            ["-c", TabCompletionScript],
+            CreateEnvironment(line, folder.Path)
         );
-        Assert.Equal([expected], pressed.Succeeded());
+        Assert.Equal([expected], result.AssertSuccess());
     }
 
     [Theory]
     [InlineData("bash", "bash --noprofile --rcfile .zshrc -i")]
     [InlineData("zsh", "zsh -i")]
-    public async Task A_shell_takes_the_script_and_completes_what_is_typed_in_a_terminal(string shell, string start)
+    public async Task Completion_works_in_an_interactive_shell(string shell, string startCommand)
     {
         Prerequisite.RequirePrograms("script");
         Prerequisite.RequirePrograms(shell);
         using var folder = new TemporaryFolder();
-        File.CreateSymbolicLink(Path.Combine(folder.Path, "ordo"), Repository.Ordo);
+        File.CreateSymbolicLink(Path.Combine(folder.Path, "ordo"), Repository.OrdoExecutable);
         await File.WriteAllTextAsync(
             Path.Combine(folder.Path, ".zshrc"),
             $"source <(./ordo completion {shell})\nPS1='> '\n",
             TestContext.Current.CancellationToken
         );
-        await using var terminal = RunningProgram.Start(
+        await using var terminal = TestProcess.Start(
             folder.Path,
             "/usr/bin/script",
-            ["-qec", start, "/dev/null"],
-            EnvironmentOf("", folder.Path)
+            ["-qec", startCommand, "/dev/null"],
+            CreateEnvironment("", folder.Path)
         );
-        await terminal.TypeAsync("./ordo clu\tstat\t--he\t\nexit\n"); // Three words, each begun and completed.
-        var shown = string.Join('\n', (await terminal.FinishedAsync()).Output);
-        Assert.Contains("ordo cluster status [options]", shown, StringComparison.Ordinal); // The help of what was typed.
+        await terminal.WriteInputLineAsync("./ordo clu\tstat\t--he\t\nexit\n"); // Three words, each begun and completed.
+        var output = string.Join('\n', (await terminal.WaitForResultAsync()).OutputLines);
+        Assert.Contains("ordo cluster status [options]", output, StringComparison.Ordinal); // The help of what was typed.
     }
 
     [Fact]
-    public async Task PowerShell_gets_a_script_of_its_own()
+    public async Task Generates_a_PowerShell_script()
     {
-        var script = (await RunningProgram.RunOrdoAsync(Path.GetTempPath(), "completion", "pwsh")).Succeeded();
+        var script = (await TestProcess.RunOrdoAsync(Path.GetTempPath(), "completion", "pwsh")).AssertSuccess();
         Assert.Contains("    $position -= $command.Extent.StartOffset", script);
         Assert.Contains(script, line =>
             line.StartsWith("Register-ArgumentCompleter -Native -CommandName ordo", StringComparison.Ordinal)
@@ -109,25 +109,25 @@ public sealed class CompletionTests
     [Theory]
     [InlineData("'bash|zsh|pwsh' missing", "completion")]
     [InlineData("The shell must be bash or zsh or pwsh, not 'fish'", "completion", "fish")]
-    public async Task A_call_that_makes_no_sense_is_one_line(string words, params string[] arguments) =>
-        (await RunningProgram.RunOrdoAsync(Path.GetTempPath(), arguments)).SaysOnly(2, "ordo: ", words);
+    public async Task Invalid_arguments_report_one_error(string expectedError, params string[] arguments) =>
+        (await TestProcess.RunOrdoAsync(Path.GetTempPath(), arguments)).AssertSingleError(2, "ordo: ", expectedError);
 
     /// <summary>What bash offers where <c>ordo</c> is a function.</summary>
-    private static async Task<IReadOnlyList<string>> Pressed(string line)
+    private static async Task<IReadOnlyList<string>> CompleteAsync(string line)
     {
-        var pressed = await RunningProgram.RunAsync(
+        var result = await TestProcess.RunAsync(
             Path.GetTempPath(),
             "/bin/bash",
-            ["-c", $"ordo() {{ \"$ORDO\" \"$@\"; }}\n{Press}"],
-            EnvironmentOf(line, Path.GetTempPath())
+            ["-c", $"ordo() {{ \"$ORDO\" \"$@\"; }}\n{TabCompletionScript}"],
+            CreateEnvironment(line, Path.GetTempPath())
         );
-        return pressed.Succeeded();
+        return result.AssertSuccess();
     }
 
-    private static Dictionary<string, string> EnvironmentOf(string line, string home) =>
+    private static Dictionary<string, string> CreateEnvironment(string line, string home) =>
         new()
         {
-            ["ORDO"] = Repository.Ordo,
+            ["ORDO"] = Repository.OrdoExecutable,
             ["LINE"] = line,
             ["HOME"] = home,
         };

@@ -12,75 +12,76 @@ namespace Ordo.EndToEnd.Tests;
 /// </summary>
 public sealed class ContainerFilesTests
 {
-    private const string Config = "/etc/ordo/ordo.json";
+    private const string ConfigPath = "/etc/ordo/ordo.json";
 
-    private static readonly Dictionary<string, JsonNode> Objects = ReadObjects();
+    private static readonly Dictionary<string, JsonNode> Manifests = ReadManifests();
 
-    private static JsonNode Pods => Objects["StatefulSet/ordo"]["spec"]!;
+    private static JsonNode StatefulSetSpec => Manifests["StatefulSet/ordo"]["spec"]!;
 
-    private static JsonNode Container => Pods["template"]!["spec"]!["containers"]![0]!;
+    private static JsonNode ContainerSpec => StatefulSetSpec["template"]!["spec"]!["containers"]![0]!;
 
     [Fact]
-    public async Task Each_pod_is_the_member_of_its_number_at_the_ports_and_with_the_volume_that_it_is_given()
+    public async Task Each_pod_gets_the_member_ID_ports_and_volume_from_the_manifest()
     {
         using var folder = new TemporaryFolder();
-        File.WriteAllText(folder["ordo.json"], (string)Objects["ConfigMap/ordo"]["data"]!["ordo.json"]!);
-        var first = (int)Pods["ordinals"]!["start"]!;
-        foreach (var pod in Enumerable.Range(first, (int)Pods["replicas"]!))
+        File.WriteAllText(folder["ordo.json"], (string)Manifests["ConfigMap/ordo"]["data"]!["ordo.json"]!);
+        var firstOrdinal = (int)StatefulSetSpec["ordinals"]!["start"]!;
+        foreach (var pod in Enumerable.Range(firstOrdinal, (int)StatefulSetSpec["replicas"]!))
         {
-            var told = await EffectiveAsync(folder, pod);
-            Assert.Equal(($"{pod}", "environment"), told["member"]);
-            Assert.Equal(("true", "environment"), told["bootstrap"]);
-            Assert.Contains(Container["volumeMounts"]!.AsArray(), mount =>
-                (string)mount!["mountPath"]! == told["data"].Value
+            var settings = await GetEffectiveConfigAsync(folder, pod);
+            Assert.Equal(($"{pod}", "environment"), settings["member"]);
+            Assert.Equal(("true", "environment"), settings["bootstrap"]);
+            Assert.Contains(ContainerSpec["volumeMounts"]!.AsArray(), mount =>
+                (string)mount!["mountPath"]! == settings["data"].Value
             );
-            var at = $"cluster:members:{pod - first}";
-            Assert.Equal($"ordo-{pod}.{Pods["serviceName"]}", told[$"{at}:address"].Value);
-            string[] ports = [told[$"{at}:apiPort"].Value, told[$"{at}:peerPort"].Value];
-            Assert.Equal(ports, Container["ports"]!.AsArray().Select(port => $"{port!["containerPort"]}"));
+            var keyPrefix = $"cluster:members:{pod - firstOrdinal}";
+            Assert.Equal($"ordo-{pod}.{StatefulSetSpec["serviceName"]}", settings[$"{keyPrefix}:address"].Value);
+            string[] ports = [settings[$"{keyPrefix}:apiPort"].Value, settings[$"{keyPrefix}:peerPort"].Value];
+            Assert.Equal(ports, ContainerSpec["ports"]!.AsArray().Select(port => $"{port!["containerPort"]}"));
             Assert.Equal(
                 ports,
-                Objects[$"Service/{Pods["serviceName"]}"]["spec"]!["ports"]!
+                Manifests[$"Service/{StatefulSetSpec["serviceName"]}"]["spec"]!["ports"]!
                     .AsArray()
                     .Select(port => $"{port!["port"]}")
             );
-            Assert.Equal(ports[0], $"{Objects["Service/ordo"]["spec"]!["ports"]![0]!["port"]}");
+            Assert.Equal(ports[0], $"{Manifests["Service/ordo"]["spec"]!["ports"]![0]!["port"]}");
         }
     }
 
     [Fact]
-    public async Task A_member_answers_the_probes()
+    public async Task Member_responds_to_the_readiness_and_liveness_probes()
     {
-        await using var cluster = await ServedCluster.StartAsync(1);
+        await using var cluster = await OrdoServeCluster.StartAsync(1);
         foreach (var probe in new[] { "readinessProbe", "livenessProbe" })
         {
-            var path = (string)Container[probe]!["httpGet"]!["path"]!;
-            Assert.Equal(HttpStatusCode.OK, (await cluster.Member(1).SendAsync(HttpMethod.Get, path)).Status);
+            var path = (string)ContainerSpec[probe]!["httpGet"]!["path"]!;
+            Assert.Equal(HttpStatusCode.OK, (await cluster.GetMember(1).SendAsync(HttpMethod.Get, path)).Status);
         }
     }
 
     /// <summary>
     /// What the image's command would run with in a pod, by the program itself: each value and where it comes from.
     /// </summary>
-    private static async Task<Dictionary<string, (string Value, string Origin)>> EffectiveAsync(
+    private static async Task<Dictionary<string, (string Value, string Origin)>> GetEffectiveConfigAsync(
         TemporaryFolder folder,
         int pod
     )
     {
-        var variables = Container["env"]!
+        var variables = ContainerSpec["env"]!
             .AsArray()
             .ToDictionary(variable => (string)variable!["name"]!, variable => (string?)variable!["value"] ?? $"{pod}");
-        var words = InstructionOf("CMD").Select(word => word == Config ? folder["ordo.json"] : word);
-        var printed = (
-            await RunningProgram.RunAsync(
+        var arguments = ReadDockerfileInstruction("CMD")
+            .Select(argument => argument == ConfigPath ? folder["ordo.json"] : argument);
+        var output = (
+            await TestProcess.RunAsync(
                 folder.Path,
-                Repository.Ordo,
-                [.. words, "--print-config", "--json"],
+                Repository.OrdoExecutable,
+                [.. arguments, "--print-config", "--json"],
                 variables
             )
-        ).Succeeded();
+        ).AssertSuccess();
         return JsonNode
-            .Parse(Assert.Single(printed))!
+            .Parse(Assert.Single(output))!
             .AsArray()
             .ToDictionary(
                 value => (string)value!["key"]!,
@@ -88,14 +89,14 @@ public sealed class ContainerFilesTests
             );
     }
 
-    private static string[] InstructionOf(string name)
+    private static string[] ReadDockerfileInstruction(string name)
     {
         var line = File.ReadLines(Path.Combine(Repository.Root, "deploy", "Dockerfile"))
             .Single(line => line.StartsWith($"{name} ", StringComparison.Ordinal));
         return JsonSerializer.Deserialize<string[]>(line[name.Length..])!;
     }
 
-    private static Dictionary<string, JsonNode> ReadObjects()
+    private static Dictionary<string, JsonNode> ReadManifests()
     {
         var reader = new DeserializerBuilder().WithAttemptingUnquotedStringTypeDeserialization().Build();
         var writer = new SerializerBuilder().JsonCompatible().Build();

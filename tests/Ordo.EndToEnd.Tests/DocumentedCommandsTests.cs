@@ -8,9 +8,9 @@ namespace Ordo.EndToEnd.Tests;
 /// </summary>
 public sealed partial class DocumentedCommandsTests
 {
-    private const string Up = "./ordo up";
-    private const string Watch = " --watch";
-    private const string Benchmarks = "dotnet run -c Release --project tools/Ordo.Benchmarks --";
+    private const string UpCommand = "./ordo up";
+    private const string WatchOption = " --watch";
+    private const string BenchmarksCommand = "dotnet run -c Release --project tools/Ordo.Benchmarks --";
     private const string Prompt = "Type 'get' to trigger get_id() or 'quit' to exit: ";
 
     /// <summary>The pages with commands that a reader types one after the other, from a new cluster on.</summary>
@@ -26,165 +26,177 @@ public sealed partial class DocumentedCommandsTests
 
     [Theory]
     [MemberData(nameof(Pages))]
-    public async Task Every_command_of_the_page_works_and_prints_what_the_page_shows(string page)
+    public async Task Every_documented_command_succeeds_and_prints_the_documented_output(string page)
     {
         using var folder = new TemporaryFolder();
-        File.CreateSymbolicLink(Path.Combine(folder.Path, "ordo"), Repository.Ordo);
-        await using var reader = new Reader(folder.Path, MemberPorts.Base(3));
-        var blocks = BlocksOf(page).ToList();
+        File.CreateSymbolicLink(Path.Combine(folder.Path, "ordo"), Repository.OrdoExecutable);
+        await using var terminal = new TerminalSession(folder.Path, MemberPorts.AllocateBasePort(3));
+        var blocks = ReadShellBlocks(page).ToList();
         if (
-            !blocks.SelectMany(block => block.Commands).Any(command => command.StartsWith(Up, StringComparison.Ordinal))
+            !blocks
+                .SelectMany(block => block.Commands)
+                .Any(command => command.StartsWith(UpCommand, StringComparison.Ordinal))
         )
         {
-            await reader.TypeAsync(Up, shown: ""); // Pages that go further take it for granted that a cluster runs.
+            await terminal.RunAsync(UpCommand, expectedOutput: ""); // Pages that go further take it for granted that a cluster runs.
         }
 
-        var typed = 0;
-        foreach (var (commands, shown) in blocks)
+        var commandCount = 0;
+        foreach (var (commands, expectedOutput) in blocks)
         {
-            var printed = new List<string>();
-            foreach (var command in commands.Where(IsTyped))
+            var output = new List<string>();
+            foreach (var command in commands.Where(ShouldRun))
             {
-                printed.AddRange(await reader.TypeAsync(command, shown));
-                typed++;
+                output.AddRange(await terminal.RunAsync(command, expectedOutput));
+                commandCount++;
             }
 
-            if (shown.Length > 0)
+            if (expectedOutput.Length > 0)
             {
-                Assert.Equal(Masked(shown), Masked(string.Join('\n', printed)));
+                Assert.Equal(MaskTimestamps(expectedOutput), MaskTimestamps(string.Join('\n', output)));
             }
         }
 
-        Assert.True(typed >= 3, $"{page} has {typed} commands to try.");
+        Assert.True(commandCount >= 3, $"{page} has {commandCount} commands to try.");
     }
 
     [Theory]
     [InlineData("./ordo bench next")]
-    [InlineData($"{Benchmarks} etcd")]
-    [InlineData($"{Benchmarks} topics")]
-    [InlineData($"{Benchmarks} readers")]
-    [InlineData($"{Benchmarks} embedded")]
-    [InlineData($"{Benchmarks} restart")]
-    [InlineData($"{Benchmarks} numbers")]
-    public async Task The_commands_of_the_benchmarks_measure_when_their_times_are_shortened(string verb)
+    [InlineData($"{BenchmarksCommand} etcd")]
+    [InlineData($"{BenchmarksCommand} topics")]
+    [InlineData($"{BenchmarksCommand} readers")]
+    [InlineData($"{BenchmarksCommand} embedded")]
+    [InlineData($"{BenchmarksCommand} restart")]
+    [InlineData($"{BenchmarksCommand} numbers")]
+    public async Task Documented_benchmark_commands_run_with_shortened_durations(string commandPrefix)
     {
-        var commands = BlocksOf("docs/BENCHMARKS.md").SelectMany(block => block.Commands);
-        var command = Assert.Single(commands, command => command.StartsWith($"{verb} ", StringComparison.Ordinal));
-        var needsPeers =
-            verb.EndsWith("etcd", StringComparison.Ordinal) || verb.EndsWith("topics", StringComparison.Ordinal);
-        if (needsPeers)
+        var commands = ReadShellBlocks("docs/BENCHMARKS.md").SelectMany(block => block.Commands);
+        var command = Assert.Single(commands, command =>
+            command.StartsWith($"{commandPrefix} ", StringComparison.Ordinal)
+        );
+        var needsEtcdAndRedis =
+            commandPrefix.EndsWith("etcd", StringComparison.Ordinal)
+            || commandPrefix.EndsWith("topics", StringComparison.Ordinal);
+        if (needsEtcdAndRedis)
         {
             Prerequisite.RequirePrograms("etcd", "redis-server");
         }
 
-        var built = command.Replace(
-            Benchmarks,
-            Repository.Built("Ordo.Benchmarks", "Ordo.Benchmarks"),
+        var localCommand = command.Replace(
+            BenchmarksCommand,
+            Repository.GetExecutablePath("Ordo.Benchmarks", "Ordo.Benchmarks"),
             StringComparison.Ordinal
         );
-        var seconds = verb.EndsWith("readers", StringComparison.Ordinal)
+        var seconds = commandPrefix.EndsWith("readers", StringComparison.Ordinal)
             ? "--seconds 1"
             : "--seconds 1 --warm-up 0.1 --rounds 1";
-        var shortened = Ids()
-            .Replace(Callers().Replace(Seconds().Replace(built, seconds), "--callers 8"), "--ids 2000");
+        var shortened = IdsOptionRegex()
+            .Replace(
+                CallersOptionRegex().Replace(SecondsOptionRegex().Replace(localCommand, seconds), "--callers 8"),
+                "--ids 2000"
+            );
         using var folder = new TemporaryFolder();
-        File.CreateSymbolicLink(Path.Combine(folder.Path, "ordo"), Repository.Ordo);
-        var printed = (
-            await RunningProgram.RunAsync(folder.Path, "/bin/sh", ["-c", $"{shortened} --data ."])
-        ).Succeeded();
-        Assert.Contains(printed, line => line.Contains("lost or doubled", StringComparison.Ordinal));
+        File.CreateSymbolicLink(Path.Combine(folder.Path, "ordo"), Repository.OrdoExecutable);
+        var output = (
+            await TestProcess.RunAsync(folder.Path, "/bin/sh", ["-c", $"{shortened} --data ."])
+        ).AssertSuccess();
+        Assert.Contains(output, line => line.Contains("lost or doubled", StringComparison.Ordinal));
     }
 
     [Fact]
-    public async Task Every_script_that_the_pages_name_is_there_and_knows_its_words()
+    public async Task Documented_scripts_exist_and_accept_their_arguments()
     {
         var help = string.Join(
             '\n',
-            (await RunningProgram.RunAsync(Repository.Root, "/bin/bash", ["test", "--help"])).Succeeded()
+            (await TestProcess.RunAsync(Repository.Root, "/bin/bash", ["test", "--help"])).AssertSuccess()
         );
         var projects = Directory.GetDirectories(Path.Combine(Repository.Root, "tests"));
         foreach (
             var command in new[] { "README.md", "CONTRIBUTING.md" }
-                .SelectMany(BlocksOf)
+                .SelectMany(ReadShellBlocks)
                 .SelectMany(block => block.Commands)
         )
         {
             // Variables may be set in front of a command.
-            var words = command.Split(' ').SkipWhile(word => word.Contains('=', StringComparison.Ordinal)).ToList();
+            var arguments = command
+                .Split(' ')
+                .SkipWhile(argument => argument.Contains('=', StringComparison.Ordinal))
+                .ToList();
             Assert.False(
-                words is ["curl", "-X", "POST", ..],
+                arguments is ["curl", "-X", "POST", ..],
                 $"Some proxies refuse a POST without a length, but not with -d '': {command}"
             );
             Assert.True(
-                words[0] is "dotnet" or "curl" or "source" || File.Exists(Path.Combine(Repository.Root, words[0])),
-                $"There is no {words[0]}."
+                arguments[0] is "dotnet" or "curl" or "source"
+                    || File.Exists(Path.Combine(Repository.Root, arguments[0])),
+                $"There is no {arguments[0]}."
             );
             if (
-                words is ["./test", var word, ..]
-                && !projects.Any(project => project.Contains(word, StringComparison.OrdinalIgnoreCase))
+                arguments is ["./test", var testArgument, ..]
+                && !projects.Any(project => project.Contains(testArgument, StringComparison.OrdinalIgnoreCase))
             )
             {
-                Assert.Contains(word, help, StringComparison.Ordinal);
+                Assert.Contains(testArgument, help, StringComparison.Ordinal);
             }
         }
     }
 
-    private static bool IsTyped(string command) => command.Split(' ')[0] is "./ordo" or "curl" or "printf";
+    private static bool ShouldRun(string command) => command.Split(' ')[0] is "./ordo" or "curl" or "printf";
 
     /// <summary>
     /// The blocks marked <c>sh</c>, each with the block right behind it that shows what is printed, if there is one.
     /// </summary>
-    private static IEnumerable<(IReadOnlyList<string> Commands, string Shown)> BlocksOf(string page) =>
-        from Match block in Block()
+    private static IEnumerable<(IReadOnlyList<string> Commands, string ExpectedOutput)> ReadShellBlocks(string page) =>
+        from Match block in ShellBlockRegex()
             .Matches(File.ReadAllText(Path.Combine(Repository.Root, page)).ReplaceLineEndings("\n"))
-        let lines = block.Groups["commands"].Value.Split('\n').Select(line => Comment().Replace(line, "").Trim())
+        let lines = block.Groups["commands"].Value.Split('\n').Select(line => CommentRegex().Replace(line, "").Trim())
         select (
             (IReadOnlyList<string>)[.. lines.Where(line => line.Length > 0)],
             block.Groups["shown"].Value.TrimEnd('\n')
         );
 
     /// <summary>Without what differs from day to day.</summary>
-    private static string Masked(string text) => TimeStamp().Replace(text, "TIME");
+    private static string MaskTimestamps(string text) => TimestampRegex().Replace(text, "TIME");
 
     [GeneratedRegex(
         @"^```sh\n(?<commands>.*?)^```\n(\n```\n(?<shown>.*?)^```$)?",
         RegexOptions.Multiline | RegexOptions.Singleline | RegexOptions.ExplicitCapture,
-        Patterns.LimitMs
+        RegexDefaults.TimeoutMs
     )]
-    private static partial Regex Block();
+    private static partial Regex ShellBlockRegex();
 
-    [GeneratedRegex(@"(^|\s)#.*$", RegexOptions.ExplicitCapture, Patterns.LimitMs)]
-    private static partial Regex Comment();
+    [GeneratedRegex(@"(^|\s)#.*$", RegexOptions.ExplicitCapture, RegexDefaults.TimeoutMs)]
+    private static partial Regex CommentRegex();
 
-    [GeneratedRegex(@"\d{4}-\d\d-\d\dT[\d:.]+Z", RegexOptions.None, Patterns.LimitMs)]
-    private static partial Regex TimeStamp();
+    [GeneratedRegex(@"\d{4}-\d\d-\d\dT[\d:.]+Z", RegexOptions.None, RegexDefaults.TimeoutMs)]
+    private static partial Regex TimestampRegex();
 
-    [GeneratedRegex(@"localhost:74(?<rest>\d\d)", RegexOptions.ExplicitCapture, Patterns.LimitMs)]
-    private static partial Regex DefaultPort();
+    [GeneratedRegex(@"localhost:74(?<rest>\d\d)", RegexOptions.ExplicitCapture, RegexDefaults.TimeoutMs)]
+    private static partial Regex DefaultPortRegex();
 
-    [GeneratedRegex(@"--seconds \d+", RegexOptions.None, Patterns.LimitMs)]
-    private static partial Regex Seconds();
+    [GeneratedRegex(@"--seconds \d+", RegexOptions.None, RegexDefaults.TimeoutMs)]
+    private static partial Regex SecondsOptionRegex();
 
-    [GeneratedRegex(@"--callers [\d,]+", RegexOptions.None, Patterns.LimitMs)]
-    private static partial Regex Callers();
+    [GeneratedRegex(@"--callers [\d,]+", RegexOptions.None, RegexDefaults.TimeoutMs)]
+    private static partial Regex CallersOptionRegex();
 
-    [GeneratedRegex(@"--ids \d+", RegexOptions.None, Patterns.LimitMs)]
-    private static partial Regex Ids();
+    [GeneratedRegex(@"--ids \d+", RegexOptions.None, RegexDefaults.TimeoutMs)]
+    private static partial Regex IdsOptionRegex();
 
     /// <summary>A prompt behind which nothing stands yet but what was printed next.</summary>
     [GeneratedRegex(
         @"Type 'get' to trigger get_id\(\) or 'quit' to exit: (?=Type|Received|$)",
         RegexOptions.None,
-        Patterns.LimitMs
+        RegexDefaults.TimeoutMs
     )]
-    private static partial Regex PromptToAnswer();
+    private static partial Regex PendingPromptRegex();
 
     /// <summary>
     /// Somebody who follows a page: the cluster runs in one terminal, everything else is typed in another one.
     /// </summary>
-    private sealed class Reader(string folder, int basePort) : IAsyncDisposable
+    private sealed class TerminalSession(string folder, int basePort) : IAsyncDisposable
     {
-        private RunningProgram? _up;
+        private TestProcess? _up;
 
         private Dictionary<string, string> Environment =>
             new()
@@ -196,57 +208,57 @@ public sealed partial class DocumentedCommandsTests
         /// <summary>
         /// Types a command and gives what it prints; <c>up</c> prints nothing that a page could show, and stays.
         /// </summary>
-        public async Task<IReadOnlyList<string>> TypeAsync(string command, string shown)
+        public async Task<IReadOnlyList<string>> RunAsync(string command, string expectedOutput)
         {
-            if (command.StartsWith(Up, StringComparison.Ordinal))
+            if (command.StartsWith(UpCommand, StringComparison.Ordinal))
             {
                 await StopAsync();
-                _up = RunningProgram.Start(folder, "/bin/sh", ["-c", $"exec {command} --base-port {basePort}"]);
-                await _up.LineAsync(line => line.StartsWith("ready", StringComparison.Ordinal));
+                _up = TestProcess.Start(folder, "/bin/sh", ["-c", $"exec {command} --base-port {basePort}"]);
+                await _up.WaitForOutputLineAsync(line => line.StartsWith("ready", StringComparison.Ordinal));
                 return [];
             }
 
-            if (command.EndsWith(Watch, StringComparison.Ordinal))
+            if (command.EndsWith(WatchOption, StringComparison.Ordinal))
             {
-                return await TypeAndStopAsync(command);
+                return await RunUntilFirstLineAsync(command);
             }
 
-            var here = DefaultPort()
+            var localCommand = DefaultPortRegex()
                 .Replace(command, match => $"localhost:{basePort + int.Parse(match.Groups["rest"].Value)}");
-            var typed = shown
+            var inputLines = expectedOutput
                 .Split('\n')
                 .Where(line => line.StartsWith(Prompt, StringComparison.Ordinal))
                 .Select(line => line[Prompt.Length..]);
-            var input = string.Concat(typed.Select(word => word + '\n'));
-            var done = await RunningProgram.RunAsync(folder, "/bin/sh", ["-c", here], Environment, input);
-            return [.. AsInTerminal(string.Join('\n', done.Succeeded()), typed).Split('\n')];
+            var input = string.Concat(inputLines.Select(inputLine => inputLine + '\n'));
+            var result = await TestProcess.RunAsync(folder, "/bin/sh", ["-c", localCommand], Environment, input);
+            return [.. InsertEchoedInput(string.Join('\n', result.AssertSuccess()), inputLines).Split('\n')];
         }
 
         /// <summary>Types a command that goes on until Ctrl-C, which comes with the first line it prints.</summary>
-        private async Task<IReadOnlyList<string>> TypeAndStopAsync(string command)
+        private async Task<IReadOnlyList<string>> RunUntilFirstLineAsync(string command)
         {
-            await using var running = RunningProgram.Start(folder, "/bin/sh", ["-c", $"exec {command}"], Environment);
-            await running.LineAsync(_ => true);
-            Signals.TerminateProcess(running.Id);
-            return (await running.FinishedAsync()).Succeeded();
+            await using var process = TestProcess.Start(folder, "/bin/sh", ["-c", $"exec {command}"], Environment);
+            await process.WaitForOutputLineAsync(_ => true);
+            UnixProcess.Terminate(process.Id);
+            return (await process.WaitForResultAsync()).AssertSuccess();
         }
 
         /// <summary>In a terminal what is typed is seen behind its prompt, and the next line begins there.</summary>
-        private static string AsInTerminal(string printed, IEnumerable<string> typed)
+        private static string InsertEchoedInput(string output, IEnumerable<string> inputLines)
         {
-            foreach (var word in typed)
+            foreach (var inputLine in inputLines)
             {
-                var prompt = PromptToAnswer().Match(printed);
-                printed = printed.Insert(prompt.Index + prompt.Length, word + '\n');
+                var prompt = PendingPromptRegex().Match(output);
+                output = output.Insert(prompt.Index + prompt.Length, inputLine + '\n');
             }
 
-            return printed.TrimEnd('\n');
+            return output.TrimEnd('\n');
         }
 
         public async ValueTask DisposeAsync()
         {
             await StopAsync();
-            await Until.TrueAsync("all ports are free", () => MemberPorts.AreFree(basePort, 3));
+            await Eventually.TrueAsync("all ports are free", () => MemberPorts.AreFree(basePort, 3));
         }
 
         private async Task StopAsync()

@@ -7,24 +7,24 @@ namespace Ordo.EndToEnd.Tests;
 [UnsupportedOSPlatform("windows")]
 public sealed class ExportPermissionTests
 {
-    private const UnixFileMode ReadWrite = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+    private const UnixFileMode OwnerReadWrite = UnixFileMode.UserRead | UnixFileMode.UserWrite;
 
     [Fact]
     public async Task Only_the_owner_can_access_archives_and_backups()
     {
-        await using var cluster = await UpCluster.StartAsync(members: 1);
-        await cluster.PrintedAsync("seq", "create", "invoices", "--format", "INV-{id}");
-        await cluster.PrintedAsync("next", "invoices", "--date", "2026-06-01");
-        File.WriteAllText(PathOf("again.backup.partial"), "A leftover with the default mode.");
+        await using var cluster = await OrdoUpCluster.StartAsync(members: 1);
+        await cluster.GetOutputAsync("seq", "create", "invoices", "--format", "INV-{id}");
+        await cluster.GetOutputAsync("next", "invoices", "--date", "2026-06-01");
+        File.WriteAllText(GetPath("again.backup.partial"), "A leftover with the default mode.");
 
-        await cluster.PrintedAsync("seq", "register", "invoices", "--archive", "archive.csv");
-        await cluster.PrintedAsync("backup", "again.backup");
-        await cluster.PrintedAsync("backup", "backups/first.backup");
+        await cluster.GetOutputAsync("seq", "register", "invoices", "--archive", "archive.csv");
+        await cluster.GetOutputAsync("backup", "again.backup");
+        await cluster.GetOutputAsync("backup", "backups/first.backup");
 
-        Assert.Equal(ReadWrite, File.GetUnixFileMode(PathOf("archive.csv")));
-        Assert.Equal(ReadWrite, File.GetUnixFileMode(PathOf("again.backup")));
-        Assert.Equal(ReadWrite | UnixFileMode.UserExecute, File.GetUnixFileMode(PathOf("backups")));
+        Assert.Equal(OwnerReadWrite, File.GetUnixFileMode(GetPath("archive.csv")));
+        Assert.Equal(OwnerReadWrite, File.GetUnixFileMode(GetPath("again.backup")));
+        Assert.Equal(OwnerReadWrite | UnixFileMode.UserExecute, File.GetUnixFileMode(GetPath("backups")));
 
-        string PathOf(string name) => Path.Combine(cluster.Folder, name);
+        string GetPath(string name) => Path.Combine(cluster.Folder, name);
     }
 }

@@ -9,60 +9,60 @@ public sealed class FullDiskTests
     private const string Sequence = "invoices";
 
     /// <summary>The smallest files of the log: one of them fits on the small disk, a second one does not.</summary>
-    private static readonly Dictionary<string, int> SmallFiles = new() { ["segmentBytes"] = 9 * 1024 * 1024 };
+    private static readonly Dictionary<string, int> SmallSegmentSettings = new() { ["segmentBytes"] = 9 * 1024 * 1024 };
 
     [Fact]
-    public async Task A_member_with_a_full_disk_refuses_the_others_go_on_and_it_comes_back_when_there_is_room()
+    public async Task Member_with_a_full_disk_is_unavailable_until_space_is_freed()
     {
-        SmallDisk? disk = null;
-        await using var cluster = await ServedCluster.StartAsync(3, SmallFiles, cluster =>
-            disk = cluster.MountDiskOf(1, mebibytes: 12)
+        TmpfsDisk? disk = null;
+        await using var cluster = await OrdoServeCluster.StartAsync(3, SmallSegmentSettings, cluster =>
+            disk = cluster.MountSmallDisk(1, mebibytes: 12)
         );
-        var (ids, unknown) = await FillAsync(cluster);
+        var (ids, unresolvedKeys) = await FillDiskAsync(cluster);
 
-        var refused = await cluster.Member(1).NextAsync(Sequence);
-        Assert.Equal(HttpStatusCode.ServiceUnavailable, refused.Status);
-        Assert.Contains("disk of this member is full. Free space", refused.Text, StringComparison.Ordinal);
-        await Until.TrueAsync("another member leads", async () => await cluster.LeaderAsync() != 1);
-        foreach (var key in unknown)
+        var rejected = await cluster.GetMember(1).NextAsync(Sequence);
+        Assert.Equal(HttpStatusCode.ServiceUnavailable, rejected.Status);
+        Assert.Contains("disk of this member is full. Free space", rejected.Body, StringComparison.Ordinal);
+        await Eventually.TrueAsync("another member leads", async () => await cluster.WaitForLeaderAsync() != 1);
+        foreach (var key in unresolvedKeys)
         {
             // What was under way when the disk got full is told as unknown, and asking again with its key settles it.
-            var settled = await cluster.Member(3).NextAsync(Sequence, key);
-            Assert.Equal(HttpStatusCode.OK, settled.Status);
+            var retry = await cluster.GetMember(3).NextAsync(Sequence, key);
+            Assert.Equal(HttpStatusCode.OK, retry.Status);
             ids++;
         }
 
-        Assert.Equal(ids + 1, (await cluster.Member(2).NextAsync(Sequence)).First);
-        Assert.Equal(ids + 2, (await cluster.Member(3).NextAsync(Sequence)).First);
+        Assert.Equal(ids + 1, (await cluster.GetMember(2).NextAsync(Sequence)).FirstId);
+        Assert.Equal(ids + 2, (await cluster.GetMember(3).NextAsync(Sequence)).FirstId);
 
         disk!.Resize(mebibytes: 40);
-        Answer? answer = null;
-        await Until.TrueAsync("the member has room again", async () =>
-            (answer = await cluster.Member(1).NextAsync(Sequence, "after-resize")).Status == HttpStatusCode.OK
+        MemberResponse? response = null;
+        await Eventually.TrueAsync("the member has room again", async () =>
+            (response = await cluster.GetMember(1).NextAsync(Sequence, "after-resize")).Status == HttpStatusCode.OK
         );
-        Assert.Equal(ids + 3, answer!.First);
-        await Until.TrueAsync("the member is ready", cluster.Member(1).IsReadyAsync);
+        Assert.Equal(ids + 3, response!.FirstId);
+        await Eventually.TrueAsync("the member is ready", cluster.GetMember(1).IsReadyAsync);
     }
 
     [Fact]
-    public async Task A_disk_without_room_for_a_log_is_one_line()
+    public async Task Startup_reports_a_disk_too_small_for_the_log()
     {
         using var folder = new TemporaryFolder();
-        var port = MemberPorts.Base(1);
-        using var disk = SmallDisk.MountAt(Path.Combine(folder.Path, "ordo-data"), 4);
-        var up = await RunningProgram.RunOrdoAsync(folder.Path, "up", "--members", "1", "--base-port", $"{port}");
+        var port = MemberPorts.AllocateBasePort(1);
+        using var disk = TmpfsDisk.MountAt(Path.Combine(folder.Path, "ordo-data"), 4);
+        var up = await TestProcess.RunOrdoAsync(folder.Path, "up", "--members", "1", "--base-port", $"{port}");
         Assert.StartsWith(
             "member 1 ended: No space left on the disk for 'wal-",
-            up.Output[^1],
+            up.OutputLines[^1],
             StringComparison.Ordinal
         );
         Assert.Contains(
-            $". Once that is mended, start it again with: {Repository.Ordo} serve --config ",
-            up.Output[^1],
+            $". Once that is mended, start it again with: {Repository.OrdoExecutable} serve --config ",
+            up.OutputLines[^1],
             StringComparison.Ordinal
         );
-        (up with { Output = [] }).SaysOnly(1, "data stays");
-        var serve = await RunningProgram.RunOrdoAsync(
+        (up with { OutputLines = [] }).AssertSingleError(1, "data stays");
+        var serve = await TestProcess.RunOrdoAsync(
             folder.Path,
             "serve",
             "--config",
@@ -71,41 +71,41 @@ public sealed class FullDiskTests
             "1"
         );
         Assert.Equal(1, serve.ExitCode);
-        Assert.Contains("No space left on the disk", serve.Errors[^1], StringComparison.Ordinal);
+        Assert.Contains("No space left on the disk", serve.ErrorLines[^1], StringComparison.Ordinal);
     }
 
     /// <summary>
     /// Asks member 1 with long keys until it refuses: the number of ids that were given, and the keys whose outcome it
     /// does not know.
     /// </summary>
-    private static async Task<(long Ids, string[] Unknown)> FillAsync(ServedCluster cluster)
+    private static async Task<(long Ids, string[] UnresolvedKeys)> FillDiskAsync(OrdoServeCluster cluster)
     {
         var ids = 0L;
-        var unknown = new List<string>();
+        var unresolvedKeys = new List<string>();
         for (var n = 1; n < 10_000; n++)
         {
             var keys = Enumerable.Range(1, 32).Select(i => $"{n}-{i}-".PadRight(200, 'k')).ToArray();
-            var answers = await Task.WhenAll(keys.Select(key => cluster.Member(1).NextAsync(Sequence, key)));
-            Assert.All(answers, answer =>
+            var responses = await Task.WhenAll(keys.Select(key => cluster.GetMember(1).NextAsync(Sequence, key)));
+            Assert.All(responses, response =>
                 Assert.True(
-                    answer.Status
+                    response.Status
                         is HttpStatusCode.OK
                             or HttpStatusCode.ServiceUnavailable
                             or HttpStatusCode.GatewayTimeout,
-                    answer.Text
+                    response.Body
                 )
             );
-            ids += answers.Count(answer => answer.Status == HttpStatusCode.OK);
-            unknown.AddRange(keys.Where((_, i) => answers[i].Status == HttpStatusCode.GatewayTimeout));
+            ids += responses.Count(response => response.Status == HttpStatusCode.OK);
+            unresolvedKeys.AddRange(keys.Where((_, i) => responses[i].Status == HttpStatusCode.GatewayTimeout));
             if (
-                Array.Exists(answers, answer =>
-                    answer.Status != HttpStatusCode.OK
-                    && answer.Text.Contains("disk", StringComparison.Ordinal)
-                    && !answer.Text.Contains("does not answer", StringComparison.Ordinal) // That is a slow flush.
+                Array.Exists(responses, response =>
+                    response.Status != HttpStatusCode.OK
+                    && response.Body.Contains("disk", StringComparison.Ordinal)
+                    && !response.Body.Contains("does not answer", StringComparison.Ordinal) // That is a slow flush.
                 )
             )
             {
-                return (ids, [.. unknown]);
+                return (ids, [.. unresolvedKeys]);
             }
         }
 

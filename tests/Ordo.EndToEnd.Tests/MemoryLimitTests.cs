@@ -7,18 +7,18 @@ namespace Ordo.EndToEnd.Tests;
 public sealed class MemoryLimitTests
 {
     [Fact]
-    public async Task The_quota_is_reached_before_the_heap_is_and_the_member_restarts_with_it_full()
+    public async Task Topic_quota_is_reached_before_the_heap_limit_and_survives_a_restart()
     {
         var cancellation = TestContext.Current.CancellationToken;
         using var folder = new TemporaryFolder();
-        var port = MemberPorts.Base(1);
+        var port = MemberPorts.AllocateBasePort(1);
         var member = $$"""{"id":1,"address":"127.0.0.1","apiPort":{{port}},"peerPort":{{port + 2}},"data":"data"}""";
         await File.WriteAllTextAsync(
             folder["ordo.json"],
             $$$"""{"cluster":{"members":[{{{member}}}]}}""",
             cancellation
         );
-        using var api = new MemberApi(1, $"127.0.0.1:{port}");
+        using var api = new MemberHttpClient(1, $"127.0.0.1:{port}");
         using var http = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{port}") };
         var message = new byte[900_000];
 
@@ -34,7 +34,7 @@ public sealed class MemoryLimitTests
 
         await using (await StartAsync())
         {
-            await Until.TrueAsync("the restarted member still enforces the quota", IsRejectedAsFullAsync);
+            await Eventually.TrueAsync("the restarted member still enforces the quota", IsRejectedAsFullAsync);
             Assert.InRange(
                 (await api.SendAsync(HttpMethod.Get, "v1/topics/t")).Json.GetProperty("last").GetInt64(),
                 30,
@@ -42,16 +42,16 @@ public sealed class MemoryLimitTests
             );
         }
 
-        async Task<RunningProgram> StartAsync()
+        async Task<TestProcess> StartAsync()
         {
             var environment = new Dictionary<string, string> { ["DOTNET_GCHeapHardLimit"] = "0x18000000" };
-            var process = RunningProgram.Start(
+            var process = TestProcess.Start(
                 folder.Path,
-                Repository.Ordo,
+                Repository.OrdoExecutable,
                 ["serve", "--member", "1", "--bootstrap"],
                 environment
             );
-            await Until.TrueAsync("the member is ready", async () =>
+            await Eventually.TrueAsync("the member is ready", async () =>
                 process.Exited.IsCompleted || await api.IsReadyAsync()
             );
             return process;

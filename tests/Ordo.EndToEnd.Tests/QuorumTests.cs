@@ -9,17 +9,17 @@ public sealed class QuorumTests
     [InlineData(1)]
     [InlineData(3)]
     [InlineData(5)]
-    public async Task A_sequence_survives_the_loss_of_a_minority_and_then_a_crash_of_all_members(int size)
+    public async Task Sequence_survives_the_loss_of_a_minority_and_then_a_full_crash(int size)
     {
-        await using var cluster = await ServedCluster.StartAsync(size);
+        await using var cluster = await OrdoServeCluster.StartAsync(size);
         var running = cluster.Members.ToList();
         Assert.Equal(1, await NextAsync(running[0], "before"));
 
         for (var lost = 0; lost < size / 2; lost++)
         {
-            var leader = await MemberApi.LeaderOfAsync(running);
+            var leader = await MemberHttpClient.WaitForLeaderAsync(running);
             await cluster.KillAsync(leader);
-            running.Remove(cluster.Member(leader));
+            running.Remove(cluster.GetMember(leader));
         }
 
         Assert.Equal(2, await NextAsync(running[0], "without the minority"));
@@ -34,14 +34,14 @@ public sealed class QuorumTests
     }
 
     /// <summary>Requests an ID, and retries with the same idempotency key until the cluster responds.</summary>
-    private static async Task<long> NextAsync(MemberApi member, string step)
+    private static async Task<long> NextAsync(MemberHttpClient member, string step)
     {
-        Answer? response = null;
-        await Until.TrueAsync($"an ID is issued {step}", async () =>
+        MemberResponse? response = null;
+        await Eventually.TrueAsync($"an ID is issued {step}", async () =>
         {
-            response = await member.TryNextAsync("invoices", key: step.Replace(' ', '-'));
-            return response is { IsToBeRetried: false };
+            response = await member.TryNextAsync("invoices", idempotencyKey: step.Replace(' ', '-'));
+            return response is { IsRetryable: false };
         });
-        return response!.First;
+        return response!.FirstId;
     }
 }

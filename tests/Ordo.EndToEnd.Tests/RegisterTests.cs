@@ -11,62 +11,62 @@ namespace Ordo.EndToEnd.Tests;
 /// </summary>
 public sealed class RegisterTests
 {
-    private const int Callers = 12;
-    private const int Documents = 1500;
+    private const int CallerCount = 12;
+    private const int DocumentCount = 1500;
 
-    private static readonly DateTime Evening = new(2026, 12, 31, 23, 50, 0);
+    private static readonly DateTime NewYearsEve = new(2026, 12, 31, 23, 50, 0);
 
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+    private static CancellationToken CancellationToken => TestContext.Current.CancellationToken;
 
     private sealed record Invoice(string Number, string Key, DateOnly Date);
 
     [Fact]
-    public async Task At_the_turn_of_the_year_each_invoice_is_in_the_year_of_its_date_and_neither_year_has_a_hole()
+    public async Task Invoices_are_numbered_by_year_without_gaps_across_the_new_year()
     {
-        await using var cluster = await ServedCluster.StartAsync(3);
+        await using var cluster = await OrdoServeCluster.StartAsync(3);
         var invoices = new ConcurrentBag<Invoice>();
-        await using (var client = ClientOf(cluster, 1))
+        await using (var client = CreateClient(cluster, 1))
         {
             await client
-                .Sequence("invoices")
-                .CreateAsync(new NumberFormat("INV-{yyyy}-{id:00000}", NumberPeriod.Year), Cancellation);
+                .GetSequence("invoices")
+                .CreateAsync(new NumberFormat("INV-{yyyy}-{id:00000}", NumberPeriod.Year), CancellationToken);
         }
 
         // The time moves with the documents, a second each; the callers' clocks are up to five minutes off.
-        var (issued, third) = (0, new TaskCompletionSource());
-        var calling = Task.WhenAll(
+        var (issued, oneThirdIssued) = (0, new TaskCompletionSource());
+        var callerTasks = Task.WhenAll(
             Enumerable
-                .Range(0, Callers)
+                .Range(0, CallerCount)
                 .Select(async caller =>
                 {
-                    await using var client = ClientOf(cluster, 1 + (caller % 3));
-                    var wrongBy = TimeSpan.FromMinutes((caller % 11) - 5);
-                    while (Interlocked.Increment(ref issued) is <= Documents and var document)
+                    await using var client = CreateClient(cluster, 1 + (caller % 3));
+                    var clockSkew = TimeSpan.FromMinutes((caller % 11) - 5);
+                    while (Interlocked.Increment(ref issued) is <= DocumentCount and var document)
                     {
-                        var date = DateOnly.FromDateTime(Evening.AddSeconds(document) + wrongBy);
-                        var given = await client
-                            .Sequence("invoices")
-                            .NextAsync(date, $"order-{document}", cancellationToken: Cancellation);
-                        invoices.Add(new Invoice(given.Texts[0], $"order-{document}", date));
-                        if (document == Documents / 3)
+                        var date = DateOnly.FromDateTime(NewYearsEve.AddSeconds(document) + clockSkew);
+                        var allocation = await client
+                            .GetSequence("invoices")
+                            .NextAsync(date, $"order-{document}", cancellationToken: CancellationToken);
+                        invoices.Add(new Invoice(allocation.FormattedNumbers[0], $"order-{document}", date));
+                        if (document == DocumentCount / 3)
                         {
-                            third.SetResult();
+                            oneThirdIssued.SetResult();
                         }
                     }
                 })
         );
-        await third.Task;
-        var leader = await cluster.LeaderAsync();
+        await oneThirdIssued.Task;
+        var leader = await cluster.WaitForLeaderAsync();
         await cluster.KillAsync(leader);
         cluster.StartMember(leader);
-        await calling;
+        await callerTasks;
 
         Assert.All(invoices, invoice =>
             Assert.StartsWith($"INV-{invoice.Date.Year}-", invoice.Number, StringComparison.Ordinal)
         );
         foreach (var year in invoices.GroupBy(invoice => invoice.Date.Year))
         {
-            Assert.InRange(year.Count(), 200, Documents - 200);
+            Assert.InRange(year.Count(), 200, DocumentCount - 200);
             Assert.Equal(
                 Enumerable.Range(1, year.Count()),
                 year.Select(invoice => int.Parse(invoice.Number[9..], CultureInfo.InvariantCulture)).Order()
@@ -75,33 +75,41 @@ public sealed class RegisterTests
 
         await Task.WhenAll(cluster.Members.Select(member => cluster.KillAsync(member.Id)));
         cluster.Members.ToList().ForEach(member => cluster.StartMember(member.Id));
-        await cluster.ReadyAsync();
-        await CheckAsync(cluster, invoices, cluster.Member(2).Address);
-        await using var again = ClientOf(cluster, 3);
-        var one = invoices.First();
+        await cluster.WaitUntilReadyAsync();
+        await AssertRegisterMatchesAsync(cluster, invoices, cluster.GetMember(2).Address);
+        await using var retryClient = CreateClient(cluster, 3);
+        var firstInvoice = invoices.First();
         Assert.Equal(
-            [one.Number],
+            [firstInvoice.Number],
             (
-                await again
-                    .Sequence("invoices")
-                    .NextAsync(new DateOnly(2028, 1, 1), one.Key, cancellationToken: Cancellation)
-            ).Texts
+                await retryClient
+                    .GetSequence("invoices")
+                    .NextAsync(new DateOnly(2028, 1, 1), firstInvoice.Key, cancellationToken: CancellationToken)
+            ).FormattedNumbers
         );
     }
 
     [Fact]
-    public async Task A_restored_cluster_goes_on_above_the_last_invoice_and_accounts_for_those_it_forgot()
+    public async Task Restored_cluster_resumes_above_the_last_invoice_and_lists_lost_numbers()
     {
-        await using var cluster = await UpCluster.StartAsync(members: 1);
-        await cluster.PrintedAsync("seq", "create", "invoices", "--format", "INV-{yyyy}-{id:000}", "--period", "year");
-        await cluster.PrintedAsync("next", "invoices", "--date", "2026-12-31", "--count", "2");
-        await cluster.PrintedAsync("backup", "ordo.backup");
-        await cluster.PrintedAsync("next", "invoices", "--date", "2026-12-31", "--count", "2");
-        await cluster.PrintedAsync("next", "invoices", "--date", "2027-01-01");
+        await using var cluster = await OrdoUpCluster.StartAsync(members: 1);
+        await cluster.GetOutputAsync(
+            "seq",
+            "create",
+            "invoices",
+            "--format",
+            "INV-{yyyy}-{id:000}",
+            "--period",
+            "year"
+        );
+        await cluster.GetOutputAsync("next", "invoices", "--date", "2026-12-31", "--count", "2");
+        await cluster.GetOutputAsync("backup", "ordo.backup");
+        await cluster.GetOutputAsync("next", "invoices", "--date", "2026-12-31", "--count", "2");
+        await cluster.GetOutputAsync("next", "invoices", "--date", "2027-01-01");
 
-        var port = MemberPorts.Base(1);
+        var port = MemberPorts.AllocateBasePort(1);
         (
-            await RunningProgram.RunOrdoAsync(
+            await TestProcess.RunOrdoAsync(
                 cluster.Folder,
                 "restore",
                 "ordo.backup",
@@ -116,29 +124,35 @@ public sealed class RegisterTests
                 "--above",
                 "invoices=INV-2027-001"
             )
-        ).Succeeded();
-        await using var up = RunningProgram.Ordo(cluster.Folder, "up", "--data", "restored", "--json");
-        await up.LineAsync(line => line.Contains("\"ready\"", StringComparison.Ordinal));
-        Assert.Equal(["INV-2026-005"], (await OrdoAsync("next", "invoices", "--date", "2026-12-31")).Succeeded());
-        Assert.Equal(["INV-2027-002"], (await OrdoAsync("next", "invoices", "--date", "2027-12-31")).Succeeded());
-        var forgotten = (await OrdoAsync("seq", "register", "invoices"))
-            .Succeeded()
+        ).AssertSuccess();
+        await using var up = TestProcess.StartOrdo(cluster.Folder, "up", "--data", "restored", "--json");
+        await up.WaitForOutputLineAsync(line => line.Contains("\"ready\"", StringComparison.Ordinal));
+        Assert.Equal(
+            ["INV-2026-005"],
+            (await RunOnRestoredAsync("next", "invoices", "--date", "2026-12-31")).AssertSuccess()
+        );
+        Assert.Equal(
+            ["INV-2027-002"],
+            (await RunOnRestoredAsync("next", "invoices", "--date", "2027-12-31")).AssertSuccess()
+        );
+        var forgotten = (await RunOnRestoredAsync("seq", "register", "invoices"))
+            .AssertSuccess()
             .Where(line => line.Contains("forgotten", StringComparison.Ordinal))
             .Select(line => line.Split(' ')[0]);
         Assert.Equal(["INV-2026-003", "INV-2026-004", "INV-2027-001"], forgotten);
 
-        Task<Finished> OrdoAsync(params string[] arguments) =>
-            RunningProgram.RunOrdoAsync(cluster.Folder, [.. arguments, "--server", $"127.0.0.1:{port + 10}"]);
+        Task<ProcessResult> RunOnRestoredAsync(params string[] arguments) =>
+            TestProcess.RunOrdoAsync(cluster.Folder, [.. arguments, "--server", $"127.0.0.1:{port + 10}"]);
     }
 
     [Fact]
-    public async Task An_archive_for_which_there_is_no_room_removes_nothing()
+    public async Task Archiving_to_a_full_disk_removes_nothing()
     {
-        await using var cluster = await UpCluster.StartAsync(members: 1);
-        await cluster.PrintedAsync("seq", "create", "tickets", "--format", "T{id}");
-        for (var times = 0; times < 6; times++)
+        await using var cluster = await OrdoUpCluster.StartAsync(members: 1);
+        await cluster.GetOutputAsync("seq", "create", "tickets", "--format", "T{id}");
+        for (var i = 0; i < 6; i++)
         {
-            await cluster.PrintedAsync(
+            await cluster.GetOutputAsync(
                 "next",
                 "tickets",
                 "--date",
@@ -146,64 +160,62 @@ public sealed class RegisterTests
                 "--count",
                 "1000",
                 "--key",
-                new string('k', 199) + times
+                new string('k', 199) + i
             );
         }
 
         var path = Directory.CreateDirectory(Path.Combine(cluster.Folder, "small")).FullName;
-        using (SmallDisk.MountAt(path, mebibytes: 1))
+        using (TmpfsDisk.MountAt(path, mebibytes: 1))
         {
-            (await cluster.OrdoAsync("seq", "register", "tickets", "--archive", "small/tickets.csv")).SaysOnly(
-                1,
-                "'small/tickets.csv' was not written, and nothing was removed"
-            );
+            (
+                await cluster.RunOrdoAsync("seq", "register", "tickets", "--archive", "small/tickets.csv")
+            ).AssertSingleError(1, "'small/tickets.csv' was not written, and nothing was removed");
             Assert.Empty(Directory.GetFileSystemEntries(path));
         }
 
         Assert.Equal(
             ["archived 6000 numbers in tickets.csv"],
-            await cluster.PrintedAsync("seq", "register", "tickets", "--archive", "tickets.csv")
+            await cluster.GetOutputAsync("seq", "register", "tickets", "--archive", "tickets.csv")
         );
-        (await cluster.OrdoAsync("seq", "register", "tickets", "--archive", "tickets.csv")).SaysOnly(
+        (await cluster.RunOrdoAsync("seq", "register", "tickets", "--archive", "tickets.csv")).AssertSingleError(
             1,
             "'tickets.csv' is there already"
         );
         Assert.Equal(
             6001,
-            (await File.ReadAllLinesAsync(Path.Combine(cluster.Folder, "tickets.csv"), Cancellation)).Length
+            (await File.ReadAllLinesAsync(Path.Combine(cluster.Folder, "tickets.csv"), CancellationToken)).Length
         );
-        Assert.Equal(["T6001"], await cluster.PrintedAsync("next", "tickets", "--date", "2026-12-31"));
+        Assert.Equal(["T6001"], await cluster.GetOutputAsync("next", "tickets", "--date", "2026-12-31"));
     }
 
     [Fact]
-    public async Task Two_archives_at_once_have_every_number_between_them()
+    public async Task Concurrent_archive_commands_lose_no_number()
     {
-        await using var cluster = await UpCluster.StartAsync(members: 1);
-        await cluster.PrintedAsync("seq", "create", "tickets", "--format", "T{id}");
-        await cluster.PrintedAsync("next", "tickets", "--date", "2026-12-31", "--count", "1000");
-        var both = await Task.WhenAll(
+        await using var cluster = await OrdoUpCluster.StartAsync(members: 1);
+        await cluster.GetOutputAsync("seq", "create", "tickets", "--format", "T{id}");
+        await cluster.GetOutputAsync("next", "tickets", "--date", "2026-12-31", "--count", "1000");
+        var results = await Task.WhenAll(
             Enumerable
                 .Range(0, 2)
-                .Select(_ => cluster.OrdoAsync("seq", "register", "tickets", "--archive", "tickets.csv"))
+                .Select(_ => cluster.RunOrdoAsync("seq", "register", "tickets", "--archive", "tickets.csv"))
         );
-        Assert.Contains(both, archive => archive.ExitCode == 0);
+        Assert.Contains(results, archive => archive.ExitCode == 0);
         Assert.Equal(
             1001,
-            (await File.ReadAllLinesAsync(Path.Combine(cluster.Folder, "tickets.csv"), Cancellation)).Length
+            (await File.ReadAllLinesAsync(Path.Combine(cluster.Folder, "tickets.csv"), CancellationToken)).Length
         );
         Assert.Empty(Directory.GetFiles(cluster.Folder, "*.partial"));
         await File.WriteAllLinesAsync(
             Path.Combine(cluster.Folder, "issued"),
             Enumerable.Range(1, 1000).Select(id => $"T{id}"),
-            Cancellation
+            CancellationToken
         );
         (
-            await cluster.OrdoAsync("seq", "check", "tickets", "--issued", "issued", "--archive", "tickets.csv")
-        ).Succeeded();
-        (await cluster.OrdoAsync("seq", "check", "tickets", "--issued", "issued", "--archive", "issued")).SaysOnly(
-            1,
-            "'issued' is no archive"
-        );
+            await cluster.RunOrdoAsync("seq", "check", "tickets", "--issued", "issued", "--archive", "tickets.csv")
+        ).AssertSuccess();
+        (
+            await cluster.RunOrdoAsync("seq", "check", "tickets", "--issued", "issued", "--archive", "issued")
+        ).AssertSingleError(1, "'issued' is no archive");
     }
 
     [Theory]
@@ -211,32 +223,36 @@ public sealed class RegisterTests
     [InlineData("--period is empty", "seq", "register", "tickets", "--archive", "x", "--period", "")]
     [InlineData("--issued is empty", "seq", "check", "tickets", "--issued", "")]
     [InlineData("FILE|DIR is empty", "backup", "")]
-    public async Task An_empty_name_is_one_line(string says, params string[] arguments) =>
-        (await RunningProgram.RunOrdoAsync(Path.GetTempPath(), arguments)).SaysOnly(2, says);
+    public async Task Empty_argument_reports_one_error(string expectedError, params string[] arguments) =>
+        (await TestProcess.RunOrdoAsync(Path.GetTempPath(), arguments)).AssertSingleError(2, expectedError);
 
     [Fact]
-    public async Task Only_a_person_in_a_terminal_may_leave_the_date_to_the_machine()
+    public async Task Date_defaults_to_today_only_in_a_terminal()
     {
-        await using var cluster = await UpCluster.StartAsync(members: 1);
-        await cluster.PrintedAsync("seq", "create", "letters", "--format", "{yyyy}{MM}{dd}/{id}");
-        (await cluster.OrdoAsync("next", "letters")).SaysOnly(1, "say what the document is dated", "--date");
+        await using var cluster = await OrdoUpCluster.StartAsync(members: 1);
+        await cluster.GetOutputAsync("seq", "create", "letters", "--format", "{yyyy}{MM}{dd}/{id}");
+        (await cluster.RunOrdoAsync("next", "letters")).AssertSingleError(
+            1,
+            "say what the document is dated",
+            "--date"
+        );
         var before = DateTime.Today;
-        var typed = await RunningProgram.RunAsync(
+        var result = await TestProcess.RunAsync(
             Path.GetTempPath(),
             "script",
-            ["-qec", $"'{Repository.Ordo}' next letters --server {cluster.Member(1).Address}", "/dev/null"]
+            ["-qec", $"'{Repository.OrdoExecutable}' next letters --server {cluster.GetMember(1).Address}", "/dev/null"]
         );
         Assert.Contains(
-            typed.Output.Single().Trim(),
+            result.OutputLines.Single().Trim(),
             new[] { before, DateTime.Today }.Select(day => $"{day:yyyyMMdd}/1")
         );
     }
 
     [Fact]
-    public async Task A_document_that_must_bear_another_date_than_it_came_with_is_said_to()
+    public async Task Warns_when_a_chronological_sequence_adjusts_the_date()
     {
-        await using var cluster = await UpCluster.StartAsync(members: 1);
-        await cluster.PrintedAsync(
+        await using var cluster = await OrdoUpCluster.StartAsync(members: 1);
+        await cluster.GetOutputAsync(
             "seq",
             "create",
             "letters",
@@ -246,22 +262,26 @@ public sealed class RegisterTests
             "year",
             "--chronological"
         );
-        Assert.Empty((await cluster.OrdoAsync("next", "letters", "--date", "2026-12-31")).Errors);
-        var earlier = await cluster.OrdoAsync("next", "letters", "--date", "2026-12-30");
-        Assert.Equal(["L-2026-2"], earlier.Succeeded());
-        Assert.Equal("ordo: the document must be dated 2026-12-31", Assert.Single(earlier.Errors));
+        Assert.Empty((await cluster.RunOrdoAsync("next", "letters", "--date", "2026-12-31")).ErrorLines);
+        var earlier = await cluster.RunOrdoAsync("next", "letters", "--date", "2026-12-30");
+        Assert.Equal(["L-2026-2"], earlier.AssertSuccess());
+        Assert.Equal("ordo: the document must be dated 2026-12-31", Assert.Single(earlier.ErrorLines));
     }
 
     /// <summary>The register has what was issued, and nothing else.</summary>
-    private static async Task CheckAsync(ServedCluster cluster, IEnumerable<Invoice> invoices, string server)
+    private static async Task AssertRegisterMatchesAsync(
+        OrdoServeCluster cluster,
+        IEnumerable<Invoice> invoices,
+        string server
+    )
     {
         await File.WriteAllLinesAsync(
             Path.Combine(cluster.Folder, "issued.csv"),
             invoices.Select(invoice => $"{invoice.Number};{invoice.Key}").Prepend("number;order"),
-            Cancellation
+            CancellationToken
         );
         (
-            await RunningProgram.RunOrdoAsync(
+            await TestProcess.RunOrdoAsync(
                 cluster.Folder,
                 "seq",
                 "check",
@@ -271,18 +291,18 @@ public sealed class RegisterTests
                 "--server",
                 server
             )
-        ).Succeeded();
+        ).AssertSuccess();
     }
 
-    private static OrdoClient ClientOf(ServedCluster cluster, int first) =>
+    private static OrdoClient CreateClient(OrdoServeCluster cluster, int firstMember) =>
         new(
             new OrdoClientOptions
             {
                 Endpoints =
                 {
-                    cluster.Member(first).Address,
-                    cluster.Member(1 + (first % 3)).Address,
-                    cluster.Member(1 + ((first + 1) % 3)).Address,
+                    cluster.GetMember(firstMember).Address,
+                    cluster.GetMember(1 + (firstMember % 3)).Address,
+                    cluster.GetMember(1 + ((firstMember + 1) % 3)).Address,
                 },
                 Timeout = TimeSpan.FromMinutes(1),
             }

@@ -13,58 +13,58 @@ public sealed class ReleaseTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public async Task The_release_has_working_programs_the_packages_the_lab_and_their_checksums()
+    public async Task Release_contains_working_programs_packages_the_lab_and_checksums()
     {
         // MSBuild nodes that outlive the script would keep its output open.
         var environment = new Dictionary<string, string> { ["MSBUILDDISABLENODEREUSE"] = "1" };
-        await using var release = RunningProgram.Start(
+        await using var release = TestProcess.Start(
             _folder.Path,
-            Repository.PathOf("eng/release"),
+            Repository.GetFullPath("eng/release"),
             [Version, "--out", "."],
             environment
         );
         var exitCode = await release.Exited.WaitAsync(TestContext.Current.CancellationToken);
-        Assert.True(exitCode == 0, string.Join('\n', [.. release.Output, .. release.Errors]));
+        Assert.True(exitCode == 0, string.Join('\n', [.. release.OutputLines, .. release.ErrorLines]));
 
         await RunAsync("sha256sum", "--check", "--strict", "SHA256SUMS");
-        Assert.Contains($"Ordo.Client.{Version}.nupkg", _folder.Names);
-        Assert.Contains($"Ordo.Server.{Version}.nupkg", _folder.Names);
+        Assert.Contains($"Ordo.Client.{Version}.nupkg", _folder.EntryNames);
+        Assert.Contains($"Ordo.Server.{Version}.nupkg", _folder.EntryNames);
         await using var lab = await ZipFile.OpenReadAsync(_folder["lab.zip"], TestContext.Current.CancellationToken);
         Assert.NotNull(lab.GetEntry("index.html"));
         Assert.NotNull(lab.GetEntry("_framework/dotnet.acknowledge-before-flush.js"));
 
-        await CheckDownloadAsync("ordo", hasReferenceSystems: false);
-        await CheckDownloadAsync("ordo-full", hasReferenceSystems: true);
+        await VerifyArchiveAsync("ordo", hasReferenceSystems: false);
+        await VerifyArchiveAsync("ordo-full", hasReferenceSystems: true);
     }
 
-    private async Task CheckDownloadAsync(string name, bool hasReferenceSystems)
+    private async Task VerifyArchiveAsync(string name, bool hasReferenceSystems)
     {
-        var download = _folder[$"{name}-{Version}-linux-x64"];
-        await RunAsync("tar", "-xzf", $"{download}.tar.gz");
-        Assert.True(File.Exists(Path.Combine(download, "LICENSE")));
-        Assert.True(File.Exists(Path.Combine(download, "ordo.service")));
+        var releaseFolder = _folder[$"{name}-{Version}-linux-x64"];
+        await RunAsync("tar", "-xzf", $"{releaseFolder}.tar.gz");
+        Assert.True(File.Exists(Path.Combine(releaseFolder, "LICENSE")));
+        Assert.True(File.Exists(Path.Combine(releaseFolder, "ordo.service")));
         Assert.Contains(
             "google.protobuf/",
-            File.ReadAllText(Path.Combine(download, "THIRD-PARTY-NOTICES")),
+            File.ReadAllText(Path.Combine(releaseFolder, "THIRD-PARTY-NOTICES")),
             StringComparison.Ordinal
         );
 
-        var ordo = Path.Combine(download, "ordo");
+        var ordo = Path.Combine(releaseFolder, "ordo");
         Assert.StartsWith(Version, Assert.Single(await RunAsync(ordo, "--version")), StringComparison.Ordinal);
         var help = await RunAsync(ordo, "--help");
         Assert.Equal(hasReferenceSystems, help.Any(line => line.StartsWith("  chord ", StringComparison.Ordinal)));
 
-        var basePort = Clusters.MemberPorts.Base(members: 1);
-        await using var up = RunningProgram.Start(
-            download,
+        var basePort = Clusters.MemberPorts.AllocateBasePort(members: 1);
+        await using var up = TestProcess.Start(
+            releaseFolder,
             ordo,
             ["up", "--members", "1", "--base-port", $"{basePort}"]
         );
-        await up.LineAsync(line => line.StartsWith("ready", StringComparison.Ordinal));
+        await up.WaitForOutputLineAsync(line => line.StartsWith("ready", StringComparison.Ordinal));
         Assert.Equal(["1"], await RunAsync(ordo, "next", "invoices", "--server", $"127.0.0.1:{basePort + 10}"));
         Assert.Equal(0, await up.StopAsync());
     }
 
     private async Task<IReadOnlyList<string>> RunAsync(string program, params IReadOnlyList<string> arguments) =>
-        (await RunningProgram.RunAsync(_folder.Path, program, arguments)).Succeeded();
+        (await TestProcess.RunAsync(_folder.Path, program, arguments)).AssertSuccess();
 }

@@ -6,17 +6,17 @@ using static Microsoft.Playwright.Assertions;
 namespace Ordo.EndToEnd.Tests;
 
 /// <summary>A member's pages and API as Chromium uses them.</summary>
-public sealed class StatusPageBrowserTests(Chromium chromium) : IClassFixture<Chromium>
+public sealed class StatusPageBrowserTests(ChromiumFixture chromium) : IClassFixture<ChromiumFixture>
 {
     [Fact]
-    public async Task The_pages_of_a_secured_cluster_ask_for_a_token_once()
+    public async Task Pages_of_a_secured_cluster_prompt_for_a_token_once()
     {
         var page = await chromium.NewPageAsync();
-        await using var cluster = await UpCluster.StartAsync(members: 1);
-        await cluster.PrintedAsync("next", "invoices");
-        var token = (await cluster.PrintedAsync("access", "grant", "admin", "--admin", ""))[0];
+        await using var cluster = await OrdoUpCluster.StartAsync(members: 1);
+        await cluster.GetOutputAsync("next", "invoices");
+        var token = (await cluster.GetOutputAsync("access", "grant", "admin", "--admin", ""))[0];
 
-        await page.GotoAsync($"http://{cluster.Member(1).Address}/");
+        await page.GotoAsync($"http://{cluster.GetMember(1).Address}/");
         await Expect(page.Locator("#state")).ToHaveTextAsync("This cluster requires a token.");
         await EnterTokenAsync(page, "wrong");
         await Expect(page.Locator("#state")).ToHaveTextAsync("The token is not valid.");
@@ -29,12 +29,12 @@ public sealed class StatusPageBrowserTests(Chromium chromium) : IClassFixture<Ch
     }
 
     [Fact]
-    public async Task A_page_of_another_origin_cannot_change_anything()
+    public async Task Cross_origin_page_cannot_change_state()
     {
         var page = await chromium.NewPageAsync();
-        await using var cluster = await UpCluster.StartAsync(members: 1);
-        await cluster.PrintedAsync("topic", "publish", "news", "one");
-        var port = cluster.Member(1).Port;
+        await using var cluster = await OrdoUpCluster.StartAsync(members: 1);
+        await cluster.GetOutputAsync("topic", "publish", "news", "one");
+        var port = cluster.GetMember(1).ApiPort;
 
         // The health check at another name of the member serves as a foreign page without a content security policy.
         await page.GotoAsync($"http://foreign.localhost:{port}/health/live");

@@ -6,11 +6,11 @@ namespace Ordo.EndToEnd.Tests;
 public sealed class TlsTests
 {
     [Fact]
-    public async Task The_verbs_speak_TLS_to_servers_named_so_and_trust_only_what_they_are_told_to()
+    public async Task Commands_use_TLS_for_https_servers_and_require_a_trusted_certificate()
     {
         using var folder = new TemporaryFolder();
-        var port = MemberPorts.Base(1);
-        SelfSigned.WriteTo(folder.Path);
+        var port = MemberPorts.AllocateBasePort(1);
+        SelfSignedCertificate.WriteTo(folder.Path);
         await File.WriteAllTextAsync(
             Path.Combine(folder.Path, "ordo.json"),
             $$"""
@@ -22,44 +22,48 @@ public sealed class TlsTests
             """,
             TestContext.Current.CancellationToken
         );
-        await using var member = RunningProgram.Ordo(folder.Path, "serve", "--member", "1", "--bootstrap");
-        await Until.TrueAsync("the member leads", () =>
-            member.Errors.Any(line => line.Contains("Leader", StringComparison.Ordinal)) || member.Exited.IsCompleted
+        await using var member = TestProcess.StartOrdo(folder.Path, "serve", "--member", "1", "--bootstrap");
+        await Eventually.TrueAsync("the member leads", () =>
+            member.ErrorLines.Any(line => line.Contains("Leader", StringComparison.Ordinal))
+            || member.Exited.IsCompleted
         );
 
-        var secure = $"https://127.0.0.1:{port}";
-        Assert.Equal(["1"], (await TrustingAsync("next", "orders", "--server", secure)).Succeeded());
+        var httpsUrl = $"https://127.0.0.1:{port}";
+        Assert.Equal(
+            ["1"],
+            (await RunWithTrustedCertificateAsync("next", "orders", "--server", httpsUrl)).AssertSuccess()
+        );
         Assert.Contains(
             "orders",
-            (await TrustingAsync("seq", "ls", "--server", secure)).Succeeded()[1],
+            (await RunWithTrustedCertificateAsync("seq", "ls", "--server", httpsUrl)).AssertSuccess()[1],
             StringComparison.Ordinal
         );
-        (await RunningProgram.RunOrdoAsync(folder.Path, "seq", "ls", "--server", secure)).SaysOnly(
+        (await TestProcess.RunOrdoAsync(folder.Path, "seq", "ls", "--server", httpsUrl)).AssertSingleError(
             1,
             "certificate",
             "SSL_CERT_FILE"
         );
-        (await RunningProgram.RunOrdoAsync(folder.Path, "next", "orders", "--server", secure)).SaysOnly(
+        (await TestProcess.RunOrdoAsync(folder.Path, "next", "orders", "--server", httpsUrl)).AssertSingleError(
             1,
             "certificate",
             "SSL_CERT_FILE"
         );
 
-        Task<Finished> TrustingAsync(params IReadOnlyList<string> arguments) =>
-            RunningProgram.RunAsync(
+        Task<ProcessResult> RunWithTrustedCertificateAsync(params IReadOnlyList<string> arguments) =>
+            TestProcess.RunAsync(
                 folder.Path,
-                Repository.Ordo,
+                Repository.OrdoExecutable,
                 arguments,
                 new Dictionary<string, string> { ["SSL_CERT_FILE"] = Path.Combine(folder.Path, "certificate.pem") }
             );
     }
 
     [Fact]
-    public async Task The_certificate_of_a_revoked_user_stays_invalid_when_the_name_is_created_again()
+    public async Task Certificate_of_a_revoked_user_remains_invalid_after_recreating_the_user()
     {
         const string token = "a-token-of-more-than-20";
         using var folder = new TemporaryFolder();
-        var port = MemberPorts.Base(1);
+        var port = MemberPorts.AllocateBasePort(1);
         var peerPort = port + 2;
         await File.WriteAllTextAsync(
             folder["ordo.json"],
@@ -78,30 +82,30 @@ public sealed class TlsTests
             """,
             TestContext.Current.CancellationToken
         );
-        var admin = EnvironmentWith(("ORDO_TOKEN", token));
-        var shop = EnvironmentWith(
+        var admin = CreateEnvironment(("ORDO_TOKEN", token));
+        var shop = CreateEnvironment(
             ("ORDO_CERTIFICATE", folder["ordo-certs/shop.pem"]),
             ("ORDO_CERTIFICATE_KEY", folder["ordo-certs/shop.key"])
         );
         await RunAsync(admin, "certs", "dev");
         await RunAsync(admin, "certs", "dev", "--user", "shop");
-        await using var member = RunningProgram.Ordo(folder.Path, "serve", "--member", "1", "--bootstrap");
-        await Until.TrueAsync("the user is created", async () => (await GrantAsync()).ExitCode == 0);
-        (await RunAsync(shop, "seq", "ls")).Succeeded();
+        await using var member = TestProcess.StartOrdo(folder.Path, "serve", "--member", "1", "--bootstrap");
+        await Eventually.TrueAsync("the user is created", async () => (await GrantAsync()).ExitCode == 0);
+        (await RunAsync(shop, "seq", "ls")).AssertSuccess();
 
-        (await RunAsync(admin, "access", "revoke", "shop")).Succeeded();
-        (await GrantAsync()).Succeeded();
-        (await RunAsync(shop, "seq", "ls")).SaysOnly(1, "was revoked", "Issue a certificate");
+        (await RunAsync(admin, "access", "revoke", "shop")).AssertSuccess();
+        (await GrantAsync()).AssertSuccess();
+        (await RunAsync(shop, "seq", "ls")).AssertSingleError(1, "was revoked", "Issue a certificate");
 
         await RunAsync(admin, "certs", "dev", "--user", "shop");
-        (await RunAsync(shop, "seq", "ls")).Succeeded();
+        (await RunAsync(shop, "seq", "ls")).AssertSuccess();
 
-        Task<Finished> GrantAsync() => RunAsync(admin, "access", "grant", "shop", "--read", "", "--keep-token");
+        Task<ProcessResult> GrantAsync() => RunAsync(admin, "access", "grant", "shop", "--read", "", "--keep-token");
 
-        Task<Finished> RunAsync(Dictionary<string, string> environment, params IReadOnlyList<string> arguments) =>
-            RunningProgram.RunAsync(folder.Path, Repository.Ordo, arguments, environment);
+        Task<ProcessResult> RunAsync(Dictionary<string, string> environment, params IReadOnlyList<string> arguments) =>
+            TestProcess.RunAsync(folder.Path, Repository.OrdoExecutable, arguments, environment);
 
-        Dictionary<string, string> EnvironmentWith(params (string Name, string Value)[] credentials) =>
+        Dictionary<string, string> CreateEnvironment(params (string Name, string Value)[] credentials) =>
             new(credentials.ToDictionary())
             {
                 ["ORDO_SERVER"] = $"https://127.0.0.1:{port}",

@@ -7,57 +7,61 @@ namespace Ordo.EndToEnd.Tests;
 public sealed class WatchTests
 {
     [Fact]
-    public async Task Ids_come_one_in_a_line_until_it_is_stopped_and_then_it_says_how_it_went()
+    public async Task Prints_one_ID_per_line_until_stopped_and_then_a_summary()
     {
-        await using var cluster = await UpCluster.StartAsync();
-        await using var watch = Watch(cluster, "--interval", "0");
-        await watch.LineAsync(line => line == "100");
+        await using var cluster = await OrdoUpCluster.StartAsync();
+        await using var watch = StartWatch(cluster, "--interval", "0");
+        await watch.WaitForOutputLineAsync(line => line == "100");
         Assert.Equal(0, await watch.StopAsync());
 
-        Assert.Equal(Enumerable.Range(1, watch.Output.Count).Select(id => $"{id}"), watch.Output);
-        Assert.StartsWith($"ordo: {watch.Output.Count} ids in ", Assert.Single(watch.Errors), StringComparison.Ordinal);
+        Assert.Equal(Enumerable.Range(1, watch.OutputLines.Count).Select(id => $"{id}"), watch.OutputLines);
+        Assert.StartsWith(
+            $"ordo: {watch.OutputLines.Count} ids in ",
+            Assert.Single(watch.ErrorLines),
+            StringComparison.Ordinal
+        );
 
         // The command waits one second for its last request. After that it reports the outcome as unknown.
-        var unknown = watch.Errors[0].Contains("1 unknown", StringComparison.Ordinal) ? 1 : 0;
-        var next = (await cluster.Member(1).NextAsync("invoices")).First;
-        Assert.InRange(next, watch.Output.Count + 1, watch.Output.Count + 1 + unknown);
+        var unknownOutcomes = watch.ErrorLines[0].Contains("1 unknown", StringComparison.Ordinal) ? 1 : 0;
+        var next = (await cluster.GetMember(1).NextAsync("invoices")).FirstId;
+        Assert.InRange(next, watch.OutputLines.Count + 1, watch.OutputLines.Count + 1 + unknownOutcomes);
     }
 
     [Fact]
-    public async Task It_goes_on_over_the_death_of_its_member_and_tells_programs_whom_it_talks_to()
+    public async Task Fails_over_to_another_member_and_reports_it_in_JSON()
     {
-        await using var cluster = await UpCluster.StartAsync(3, "--processes");
-        await using var watch = Watch(cluster, "--interval", "0", "--json");
-        await Until.TrueAsync("it has an id", () => watch.Output.Count > 0);
-        var member = Read(watch.Output[0]).GetProperty("member").GetString();
-        cluster.KillMember(cluster.Members.Single(each => each.Address == member).Id);
-        await Until.TrueAsync("another member gives ids", () =>
-            Read(watch.Output[^1]).GetProperty("member").GetString() != member
+        await using var cluster = await OrdoUpCluster.StartAsync(3, "--processes");
+        await using var watch = StartWatch(cluster, "--interval", "0", "--json");
+        await Eventually.TrueAsync("it has an id", () => watch.OutputLines.Count > 0);
+        var member = ParseJson(watch.OutputLines[0]).GetProperty("member").GetString();
+        cluster.KillMember(cluster.Members.Single(candidate => candidate.Address == member).Id);
+        await Eventually.TrueAsync("another member gives ids", () =>
+            ParseJson(watch.OutputLines[^1]).GetProperty("member").GetString() != member
         );
         Assert.Equal(0, await watch.StopAsync());
 
         Assert.Equal(
-            Enumerable.Range(1, watch.Output.Count),
-            watch.Output.Select(line => Read(line).GetProperty("first").GetInt32())
+            Enumerable.Range(1, watch.OutputLines.Count),
+            watch.OutputLines.Select(line => ParseJson(line).GetProperty("first").GetInt32())
         );
-        Assert.Matches(@" [1-9][0-9]* reconnects?\b", Assert.Single(watch.Errors)); // One, and more when the machine is too busy for the next member to answer in time.
+        Assert.Matches(@" [1-9][0-9]* reconnects?\b", Assert.Single(watch.ErrorLines)); // One, and more when the machine is too busy for the next member to answer in time.
     }
 
     [Fact]
-    public async Task In_a_terminal_a_line_below_the_ids_tells_how_it_goes()
+    public async Task Shows_a_status_line_in_a_terminal()
     {
         Prerequisite.RequirePrograms("script");
-        await using var cluster = await UpCluster.StartAsync(1);
-        var typed =
-            $"stty cols 80; exec {Repository.Ordo} next invoices --watch --interval 0.05 --server {cluster.Member(1).Address}";
-        await using var terminal = RunningProgram.Start(
+        await using var cluster = await OrdoUpCluster.StartAsync(1);
+        var commandLine =
+            $"stty cols 80; exec {Repository.OrdoExecutable} next invoices --watch --interval 0.05 --server {cluster.GetMember(1).Address}";
+        await using var terminal = TestProcess.Start(
             cluster.Folder,
             "/usr/bin/script",
-            ["-qec", typed, "/dev/null"]
+            ["-qec", commandLine, "/dev/null"]
         );
-        await terminal.LineAsync(line =>
+        await terminal.WaitForOutputLineAsync(line =>
             line.Contains($"/s · last 3 · ", StringComparison.Ordinal)
-            && line.Contains(cluster.Member(1).Address, StringComparison.Ordinal)
+            && line.Contains(cluster.GetMember(1).Address, StringComparison.Ordinal)
         );
     }
 
@@ -65,19 +69,19 @@ public sealed class WatchTests
     [InlineData("leave it out, or --watch", "--watch", "--key", "k")]
     [InlineData("--interval is for --watch", "--interval", "1")]
     [InlineData("--interval must be 0 to 3600 seconds, not '-1'", "--watch", "--interval", "-1")]
-    public async Task A_call_that_makes_no_sense_is_one_line(string words, params string[] options) =>
-        (await RunningProgram.RunOrdoAsync(Path.GetTempPath(), ["next", "invoices", .. options])).SaysOnly(
+    public async Task Invalid_arguments_report_one_error(string expectedError, params string[] options) =>
+        (await TestProcess.RunOrdoAsync(Path.GetTempPath(), ["next", "invoices", .. options])).AssertSingleError(
             2,
             "ordo: ",
-            words
+            expectedError
         );
 
     [Fact]
-    public async Task Without_a_cluster_it_ends_as_next_does()
+    public async Task Suggests_ordo_up_when_no_cluster_is_running()
     {
-        var port = FreePorts.Tcp();
+        var port = FreePorts.AllocateTcp();
         (
-            await RunningProgram.RunOrdoAsync(
+            await TestProcess.RunOrdoAsync(
                 Path.GetTempPath(),
                 "next",
                 "invoices",
@@ -85,16 +89,16 @@ public sealed class WatchTests
                 "--server",
                 $"127.0.0.1:{port}"
             )
-        ).SaysOnly(1, $"127.0.0.1:{port}", "ordo up");
+        ).AssertSingleError(1, $"127.0.0.1:{port}", "ordo up");
     }
 
-    private static RunningProgram Watch(UpCluster cluster, params string[] options) =>
-        RunningProgram.Start(
+    private static TestProcess StartWatch(OrdoUpCluster cluster, params string[] options) =>
+        TestProcess.Start(
             cluster.Folder,
-            Repository.Ordo,
+            Repository.OrdoExecutable,
             ["next", "invoices", "--watch", .. options],
-            cluster.Environment
+            cluster.ClientEnvironment
         );
 
-    private static JsonElement Read(string line) => JsonDocument.Parse(line).RootElement;
+    private static JsonElement ParseJson(string line) => JsonDocument.Parse(line).RootElement;
 }

@@ -4,45 +4,54 @@ namespace Ordo.Olympics.Tests;
 
 /// <summary>Tests <c>--store files</c> with real processes.</summary>
 [Tier(TestTier.Integration)]
-public sealed class FileStoreProcessTests(FileStoreProcessTests.WithFiles games)
-    : IClassFixture<FileStoreProcessTests.WithFiles>
+public sealed class FileStoreProcessTests(FileStoreProcessTests.FileStoreFixture olympics)
+    : IClassFixture<FileStoreProcessTests.FileStoreFixture>
 {
     [Theory]
     [InlineData("database")]
     [InlineData("frontend 0")]
     public Task No_acknowledged_medal_is_lost_when_a_server_is_killed_under_load(string server) =>
-        games.CountMedalsWhileAsync(() => games.KillAndStartAsync(server));
+        olympics.AssertNoMedalLostDuringAsync(() => olympics.KillAndRestartAsync(server));
 
     [Fact]
-    public async Task Scores_come_from_the_database_which_loads_its_files_at_start()
+    public async Task Front_ends_read_from_the_database_which_loads_files_at_startup()
     {
-        var file = Path.Combine(games.Folder, "ordo-data", "olympics", "scores", "Stone Curling_score.json");
-        var update = await games.AskAsync(games.FrontEnds[0], $"setScore/Stone%20Curling/3/7/{RunningGames.Secret}");
-        Assert.True(Peers.IsSuccess(update), $"{update}");
+        var file = Path.Combine(olympics.Folder, "ordo-data", "olympics", "scores", "Stone Curling_score.json");
+        var update = await olympics.CallAsync(
+            olympics.FrontEndAddresses[0],
+            $"setScore/Stone%20Curling/3/7/{OlympicsClusterFixture.Secret}"
+        );
+        Assert.True(PeerClient.IsSuccess(update), $"{update}");
         var content = await File.ReadAllTextAsync(file, TestContext.Current.CancellationToken);
         Assert.StartsWith("""[{"Gaul":7,"Rome":3},{"Gaul":"1""", content, StringComparison.Ordinal);
 
-        await games.KillAsync("database");
-        var failure = await games.AskAsync(games.FrontEnds[0], "getScore/Stone%20Curling");
-        Assert.Equal($"The database at {games.Database} did not respond. Try again later.", $"{failure?["message"]}");
-        await Until.TrueAsync("the page shows the error", async () => await PageShowsAsync("did not respond"));
+        await olympics.KillAsync("database");
+        var failure = await olympics.CallAsync(olympics.FrontEndAddresses[0], "getScore/Stone%20Curling");
+        Assert.Equal(
+            $"The database at {olympics.DatabaseAddress} did not respond. Try again later.",
+            $"{failure?["message"]}"
+        );
+        await Eventually.TrueAsync("the page shows the error", async () => await PageContainsAsync("did not respond"));
 
         var edited = content.Replace("\"Gaul\":7", "\"Gaul\":4711", StringComparison.Ordinal);
         await File.WriteAllTextAsync(file, edited, TestContext.Current.CancellationToken);
-        await games.StartAgainAsync("database");
-        await games.AllListedAsync();
-        var response = await games.AskAsync(games.FrontEnds[1], "getScore/Stone%20Curling");
+        await olympics.RestartAsync("database");
+        await olympics.WaitUntilAllRegisteredAsync();
+        var response = await olympics.CallAsync(olympics.FrontEndAddresses[1], "getScore/Stone%20Curling");
         Assert.Equal("""{"Gaul":4711,"Rome":3}""", response?["scores"]?.ToJsonString());
-        await Until.TrueAsync("the page shows the score", async () => await PageShowsAsync("\"Gaul\":4711"));
+        await Eventually.TrueAsync("the page shows the score", async () => await PageContainsAsync("\"Gaul\":4711"));
     }
 
     [Fact]
-    public async Task The_store_changes_only_with_the_same_files_and_after_all_servers_have_stopped()
+    public async Task Switching_stores_requires_the_same_files_and_all_servers_stopped()
     {
-        await using var system = new Switchable();
+        await using var system = new SwitchableStoreFixture();
         await system.InitializeAsync();
-        var update = await system.AskAsync(system.FrontEnds[0], $"incrementMedalTally/Gaul/Gold/{RunningGames.Secret}");
-        Assert.True(Peers.IsSuccess(update), $"{update}");
+        var update = await system.CallAsync(
+            system.FrontEndAddresses[0],
+            $"incrementMedalTally/Gaul/Gold/{OlympicsClusterFixture.Secret}"
+        );
+        Assert.True(PeerClient.IsSuccess(update), $"{update}");
         await system.KillAsync("database");
 
         AssertRejected(await system.RunToExitAsync("database"), "add --files");
@@ -50,27 +59,27 @@ public sealed class FileStoreProcessTests(FileStoreProcessTests.WithFiles games)
 
         system.Store = "replicated";
         await system.RestartAllAsync();
-        var tally = await system.AskAsync(system.Database, "query_medal_tally_by_team/Gaul");
+        var tally = await system.CallAsync(system.DatabaseAddress, "query_medal_tally_by_team/Gaul");
         Assert.Equal(1, (int?)tally?["medals"]?["Gold"]);
     }
 
-    private static void AssertRejected(Finished server, string advice)
+    private static void AssertRejected(ProcessResult server, string advice)
     {
         Assert.Equal(1, server.ExitCode);
-        Assert.Empty(server.Output);
-        Assert.Matches($"This system uses --store files, .*{advice}", string.Join('\n', server.Errors));
+        Assert.Empty(server.OutputLines);
+        Assert.Matches($"This system uses --store files, .*{advice}", string.Join('\n', server.ErrorLines));
     }
 
-    private async Task<bool> PageShowsAsync(string text) =>
-        await games.AskAsync(games.FrontEnds[1], "watch/x") is { } page
+    private async Task<bool> PageContainsAsync(string text) =>
+        await olympics.CallAsync(olympics.FrontEndAddresses[1], "watch/x") is { } page
         && page.ToJsonString().Contains(text, StringComparison.Ordinal);
 
-    public sealed class WithFiles : RunningGames
+    public sealed class FileStoreFixture : OlympicsClusterFixture
     {
         protected override IReadOnlyList<string> Options => ["--store", "files"];
     }
 
-    private sealed class Switchable : RunningGames
+    private sealed class SwitchableStoreFixture : OlympicsClusterFixture
     {
         public string Store { get; set; } = "files";
 

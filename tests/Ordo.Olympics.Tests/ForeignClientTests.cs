@@ -9,30 +9,35 @@ public sealed class ForeignClientTests
     [InlineData("files")]
     public async Task A_Python_client_passes_every_check(string store)
     {
-        await using var games = new Configured(frontEnds: 3, "--store", store, "--election_period", "1");
-        await RunAsync(games, "games_client.py", checks: 8);
+        await using var olympics = new NoRaffleFixture(frontEnds: 3, "--store", store, "--election_period", "1");
+        await RunScriptAsync(olympics, "games_client.py", checks: 8);
     }
 
     [Fact]
-    public async Task A_foreign_front_end_takes_part_in_the_multicast_and_cannot_block_it()
+    public async Task Foreign_front_end_joins_the_multicast_and_cannot_block_it()
     {
-        await using var games = new Configured(frontEnds: 2);
-        await RunAsync(games, "foreign_front_end.py", checks: 5);
+        await using var olympics = new NoRaffleFixture(frontEnds: 2);
+        await RunScriptAsync(olympics, "foreign_front_end.py", checks: 5);
     }
 
-    private static async Task RunAsync(RunningGames games, string script, int checks)
+    private static async Task RunScriptAsync(OlympicsClusterFixture olympics, string script, int checks)
     {
-        await games.InitializeAsync();
-        await using var client = Python.Start(script, [], games.Dispatcher, RunningGames.Secret);
-        var finished = await client.FinishedAsync();
-        Assert.True(finished.ExitCode == 0, string.Join('\n', finished.Errors));
-        Assert.Equal(checks, finished.Output.Count);
+        await olympics.InitializeAsync();
+        await using var client = Python.StartScript(
+            script,
+            [],
+            olympics.DispatcherAddress,
+            OlympicsClusterFixture.Secret
+        );
+        var result = await client.WaitForResultAsync();
+        Assert.True(result.ExitCode == 0, string.Join('\n', result.ErrorLines));
+        Assert.Equal(checks, result.OutputLines.Count);
     }
 
     /// <summary>The dispatcher draws no winners, so the scripts see every raffle entry.</summary>
-    private sealed class Configured(int frontEnds, params string[] options) : RunningGames
+    private sealed class NoRaffleFixture(int frontEnds, params string[] options) : OlympicsClusterFixture
     {
-        protected override int Count => frontEnds;
+        protected override int FrontEndCount => frontEnds;
 
         protected override IReadOnlyList<string> Options => ["--is_raffle", "False", .. options];
     }

@@ -2,29 +2,34 @@ namespace Ordo.Olympics.Tests;
 
 /// <summary>What the guide tells a reader to type works, typed in a shell in the order of the page.</summary>
 [Tier(TestTier.Integration)]
-public sealed class GuideTests(OneCommand games) : IClassFixture<OneCommand>
+public sealed class GuideTests(OlympicsUpFixture olympics) : IClassFixture<OlympicsUpFixture>
 {
     [Fact]
     public async Task Every_command_of_the_guide_works()
     {
-        var lines = Guide.Commands("systems/Ordo.Olympics/docs/GUIDE.md").Select(command => command.Line).ToList();
+        var lines = MarkdownGuide
+            .ReadShellCommands("systems/Ordo.Olympics/docs/GUIDE.md")
+            .Select(command => command.Line)
+            .ToList();
         Assert.Equal("./ordo olympics up", lines[0]);
         foreach (var line in lines.Skip(1))
         {
             // The dispatcher gives each front-end 0.3 s to respond, which a new process on a busy machine can miss.
-            Finished typed = null!;
-            await Until.TrueAsync("the dispatcher finds a front-end", async () =>
+            ProcessResult result = null!;
+            await Eventually.TrueAsync("the dispatcher finds a front-end", async () =>
             {
-                await using var shell = RunningProgram.Shell(games.Folder, games.AtItsPorts(line));
-                typed = await shell.FinishedAsync();
-                return !typed.Output.Any(printed => printed.Contains("No server is there", StringComparison.Ordinal));
+                await using var shell = TestProcess.StartShell(olympics.Folder, olympics.ReplaceDefaultPorts(line));
+                result = await shell.WaitForResultAsync();
+                return !result.OutputLines.Any(outputLine =>
+                    outputLine.Contains("No server is there", StringComparison.Ordinal)
+                );
             });
             Assert.True(
-                typed.ExitCode == 0
-                    && !typed.Output.Any(printed => printed.Contains("failure", StringComparison.Ordinal)),
-                $"{line}: {string.Join('\n', [.. typed.Output, .. typed.Errors])}"
+                result.ExitCode == 0
+                    && !result.OutputLines.Any(outputLine => outputLine.Contains("failure", StringComparison.Ordinal)),
+                $"{line}: {string.Join('\n', [.. result.OutputLines, .. result.ErrorLines])}"
             );
-            Assert.NotEmpty(typed.Output);
+            Assert.NotEmpty(result.OutputLines);
         }
     }
 }

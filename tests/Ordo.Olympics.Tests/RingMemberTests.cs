@@ -14,47 +14,47 @@ public sealed class RingMemberTests : IAsyncLifetime
 {
     private static readonly RingSettings Settings = new() { Rho = 100, ElectionPeriod = TimeSpan.FromMilliseconds(50) };
 
-    private readonly Peers _peers = new(seconds: Until.Limit.TotalSeconds);
+    private readonly PeerClient _peerClient = new(timeoutSeconds: Eventually.DefaultTimeout.TotalSeconds);
     private readonly CancellationTokenSource _stop = new();
-    private readonly Stack<IAsyncDisposable> _running = [];
+    private readonly Stack<IAsyncDisposable> _disposables = [];
     private readonly ConcurrentQueue<string> _requests = [];
     private readonly ConcurrentQueue<string> _lines = [];
-    private readonly List<Server> _servers = [];
+    private readonly List<RingServer> _servers = [];
 
     /// <summary>The server with the lowest load.</summary>
-    private Server Leader => _servers[1];
+    private RingServer Leader => _servers[1];
 
     private string RequestLine => $"Election requested at {_servers[0].Address}";
 
-    private string VictoryLine => $"I am the leader {Leader.Address}";
+    private string LeaderLine => $"I am the leader {Leader.Address}";
 
     private string ResultLine => $"Election started by {_servers[0].Address} chose {Leader.Address} with load 1";
 
     public async ValueTask InitializeAsync()
     {
         var member = await OrdoTestMember.StartAsync();
-        _running.Push(member);
-        var shared = await member.Client.Topic("olympics-servers").JoinAsync<SharedServers>();
-        _running.Push(shared);
-        await StartAsync(shared, load: 3, offset: 100);
-        await StartAsync(shared, load: 1, offset: 1);
-        await StartAsync(shared, load: 2, offset: 22);
+        _disposables.Push(member);
+        var replica = await member.Client.GetTopic("olympics-servers").JoinAsync<ReplicatedRegistry>();
+        _disposables.Push(replica);
+        await StartServerAsync(replica, load: 3, offset: 100);
+        await StartServerAsync(replica, load: 1, offset: 1);
+        await StartServerAsync(replica, load: 2, offset: 22);
     }
 
     public async ValueTask DisposeAsync()
     {
         await _stop.CancelAsync();
-        while (_running.TryPop(out var running))
+        while (_disposables.TryPop(out var disposable))
         {
-            await running.DisposeAsync();
+            await disposable.DisposeAsync();
         }
 
-        _peers.Dispose();
+        _peerClient.Dispose();
         _stop.Dispose();
     }
 
     [Fact]
-    public async Task A_new_election_passes_every_server_and_announces_the_least_loaded()
+    public async Task Election_visits_every_server_and_announces_the_least_loaded()
     {
         await ElectAsync();
 
@@ -66,7 +66,7 @@ public sealed class RingMemberTests : IAsyncLifetime
         Assert.All(_servers, server =>
             Assert.Contains($"{server.Address}/coordinatorMessage/{Leader.Address}", _requests)
         );
-        Assert.Equal([RequestLine, VictoryLine, ResultLine], _lines);
+        Assert.Equal([RequestLine, LeaderLine, ResultLine], _lines);
     }
 
     [Fact]
@@ -75,8 +75,8 @@ public sealed class RingMemberTests : IAsyncLifetime
         await ElectAsync();
         await ElectAsync();
 
-        Assert.Equal(2, Leader.Registry.Read(all => all.Elections));
-        Assert.Equal([RequestLine, VictoryLine, ResultLine, RequestLine, ResultLine], _lines);
+        Assert.Equal(2, Leader.Registry.Read(state => state.ElectionCount));
+        Assert.Equal([RequestLine, LeaderLine, ResultLine, RequestLine, ResultLine], _lines);
     }
 
     [Fact]
@@ -85,9 +85,11 @@ public sealed class RingMemberTests : IAsyncLifetime
         await ElectAsync();
 
         _ = _servers[0].Ring.StartElectionsAsync(_stop.Token);
-        await Until.TrueAsync("a periodic election has ended", () => Leader.Registry.Read(all => all.Elections) > 2);
+        await Eventually.TrueAsync("a periodic election has ended", () =>
+            Leader.Registry.Read(state => state.ElectionCount) > 2
+        );
 
-        Assert.Equal([RequestLine, VictoryLine, ResultLine], _lines);
+        Assert.Equal([RequestLine, LeaderLine, ResultLine], _lines);
     }
 
     [Fact]
@@ -96,11 +98,11 @@ public sealed class RingMemberTests : IAsyncLifetime
         await ElectAsync();
         foreach (var server in _servers)
         {
-            _ = server.Registry.RunAsync(() => server.Clock.Offset, _stop.Token);
+            _ = server.Registry.RunHeartbeatsAsync(() => server.Clock.Offset, _stop.Token);
             _ = server.Ring.SynchronizeClocksAsync(_stop.Token);
         }
 
-        await Until.TrueAsync("all offsets are (100 + 1 + 22) / 3", () =>
+        await Eventually.TrueAsync("all offsets are (100 + 1 + 22) / 3", () =>
             _servers.TrueForAll(server => Math.Abs(server.Clock.Offset - 41) < 0.001)
         );
     }
@@ -115,41 +117,43 @@ public sealed class RingMemberTests : IAsyncLifetime
     [InlineData("getClock/1e300")]
     public async Task An_invalid_call_is_rejected(string request)
     {
-        var response = await _peers.AskAsync(Leader.Address, request, _stop.Token);
+        var response = await _peerClient.CallAsync(Leader.Address, request, _stop.Token);
         Assert.Equal("failure", $"{response?["response"]}");
     }
 
     private async Task ElectAsync()
     {
-        Assert.True(Peers.IsSuccess(await _peers.AskAsync(_servers[0].Address, "newElection", _stop.Token)));
-        await Until.TrueAsync("the election lock is released", () => !Leader.Registry.Read(all => all.IsElecting));
+        Assert.True(PeerClient.IsSuccess(await _peerClient.CallAsync(_servers[0].Address, "newElection", _stop.Token)));
+        await Eventually.TrueAsync("the election lock is released", () =>
+            !Leader.Registry.Read(state => state.IsElecting)
+        );
     }
 
-    private async Task StartAsync(IReplica<SharedServers> shared, int load, double offset)
+    private async Task StartServerAsync(IReplica<ReplicatedRegistry> replica, int load, double offset)
     {
-        var self = new ServerEntry($"127.0.0.1:{FreePorts.Tcp()}", Tier.FrontEnd, Run: 1, offset);
-        await shared.SubmitAsync(new ServerChange.Beat(self));
-        var registry = new Registry(shared, self);
-        var clock = new GamesClock(TimeProvider.System, offset);
-        var ring = new RingMember(registry, Settings, () => load, clock, _peers, _lines.Enqueue);
-        var methods = new Dictionary<(string, int), Method>();
-        ring.AddTo(methods);
+        var self = new ServerEntry($"127.0.0.1:{FreePorts.AllocateTcp()}", ServerTier.FrontEnd, Incarnation: 1, offset);
+        await replica.SubmitAsync(new RegistryChange.Heartbeat(self));
+        var registry = new ServerRegistry(replica, self);
+        var clock = new OffsetClock(TimeProvider.System, offset);
+        var ring = new RingMember(registry, Settings, () => load, clock, _peerClient, _lines.Enqueue);
+        var methods = new Dictionary<(string, int), RpcHandler>();
+        ring.MapEndpoints(methods);
 
-        var api = new GetInterface(methods);
-        var ports = new ServerPorts();
-        _running.Push(ports);
-        ports.ListenWeb(IPEndPoint.Parse(self.Address));
-        ports.Map(app =>
+        var router = new RpcRouter(methods);
+        var host = new KestrelHost();
+        _disposables.Push(host);
+        host.ListenHttp(IPEndPoint.Parse(self.Address));
+        host.MapRoutes(app =>
             app.Run(context =>
             {
                 _requests.Enqueue(self.Address + context.Request.Path.Value);
-                return api.AnswerAsync(context);
+                return router.HandleAsync(context);
             })
         );
-        await ports.StartAsync(_stop.Token);
+        await host.StartAsync(_stop.Token);
         _ = ring.PassElectionsAsync(_stop.Token);
-        _servers.Add(new Server(self.Address, registry, clock, ring));
+        _servers.Add(new RingServer(self.Address, registry, clock, ring));
     }
 
-    private sealed record Server(string Address, Registry Registry, GamesClock Clock, RingMember Ring);
+    private sealed record RingServer(string Address, ServerRegistry Registry, OffsetClock Clock, RingMember Ring);
 }

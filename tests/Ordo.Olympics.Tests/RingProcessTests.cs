@@ -7,29 +7,32 @@ public sealed class RingProcessTests
     [Theory]
     [InlineData("replicated")]
     [InlineData("files")]
-    public async Task The_survivors_elect_a_new_leader_without_the_leader_or_the_dispatcher(string store)
+    public async Task New_leader_is_elected_after_the_leader_and_dispatcher_are_killed(string store)
     {
-        await using var games = new FrequentElections(store);
-        await games.InitializeAsync();
-        await games.KillAsync("dispatcher");
+        await using var olympics = new FrequentElectionsFixture(store);
+        await olympics.InitializeAsync();
+        await olympics.KillAsync("dispatcher");
 
         // No server has clients, so the lowest address wins.
-        var servers = games.FrontEnds.Append(games.Database).Zip(games.Names.Skip(1));
+        var servers = olympics.FrontEndAddresses.Append(olympics.DatabaseAddress).Zip(olympics.ServerNames.Skip(1));
         var ranking = servers.OrderBy(server => server.First, StringComparer.Ordinal).ToList();
         var (leader, successor) = (ranking[0], ranking[1]);
-        await Until.TrueAsync("the first leader is elected", () => Victories(leader) > 0);
-        await Until.TrueAsync("the successor follows it", () => IsLeaderAsync(leader.First));
+        await Eventually.TrueAsync("the first leader is elected", () => CountElectionWins(leader) > 0);
+        await Eventually.TrueAsync("the successor follows it", () => IsLeaderAsync(leader.First));
 
-        await games.KillAsync(leader.Second);
-        await Until.TrueAsync("the successor is elected", () => IsLeaderAsync(successor.First));
-        await Until.TrueAsync("the successor says so", () => Victories(successor) > 0);
+        await olympics.KillAsync(leader.Second);
+        await Eventually.TrueAsync("the successor is elected", () => IsLeaderAsync(successor.First));
+        await Eventually.TrueAsync("the successor says so", () => CountElectionWins(successor) > 0);
 
-        int Victories((string Address, string Name) server) =>
-            games.OutputOf(server.Name).Count(line => line == $"I am the leader {server.Address}");
+        int CountElectionWins((string Address, string Name) server) =>
+            olympics.GetOutputLines(server.Name).Count(line => line == $"I am the leader {server.Address}");
 
         async Task<bool> IsLeaderAsync(string address)
         {
-            var page = await games.AskAsync(games.FrontEnds.First(other => other != leader.First), "watch/x");
+            var page = await olympics.CallAsync(
+                olympics.FrontEndAddresses.First(other => other != leader.First),
+                "watch/x"
+            );
             var listed = page?["picture"]?["servers"]?.AsArray() ?? [];
             return listed.Any(server => (bool)server!["leads"]! && $"{server["address"]}" == address);
         }
@@ -42,12 +45,12 @@ public sealed class RingProcessTests
     public async Task Invalid_options_are_rejected_before_any_server_starts(string options, string message)
     {
         using var folder = new TemporaryFolder();
-        var finished = await RunningProgram.RunOrdoAsync(folder.Path, ["olympics", "up", .. options.Split(' ')]);
-        Assert.Equal(2, finished.ExitCode);
-        Assert.Contains(message, Assert.Single(finished.Errors), StringComparison.Ordinal);
+        var result = await TestProcess.RunOrdoAsync(folder.Path, ["olympics", "up", .. options.Split(' ')]);
+        Assert.Equal(2, result.ExitCode);
+        Assert.Contains(message, Assert.Single(result.ErrorLines), StringComparison.Ordinal);
     }
 
-    private sealed class FrequentElections(string store) : RunningGames
+    private sealed class FrequentElectionsFixture(string store) : OlympicsClusterFixture
     {
         protected override IReadOnlyList<string> Options => ["--store", store, "--election_period", "0.3"];
     }

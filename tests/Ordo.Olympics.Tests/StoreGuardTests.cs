@@ -11,18 +11,23 @@ namespace Ordo.Olympics.Tests;
 public sealed class StoreGuardTests : IAsyncLifetime
 {
     private OrdoTestMember _member = null!;
-    private IReplica<SharedServers> _servers = null!;
-    private Registry _registry = null!;
+    private IReplica<ReplicatedRegistry> _servers = null!;
+    private ServerRegistry _registry = null!;
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     public async ValueTask InitializeAsync()
     {
         _member = await OrdoTestMember.StartAsync();
-        _servers = await _member.Client.Topic("olympics-servers").JoinAsync<SharedServers>();
-        var stopped = new ServerEntry($"127.0.0.1:{FreePorts.Tcp()}", Tier.Database, Run: 1, Offset: 0);
-        await _servers.SubmitAsync(new ServerChange.Beat(stopped));
-        _registry = new Registry(_servers, stopped);
+        _servers = await _member.Client.GetTopic("olympics-servers").JoinAsync<ReplicatedRegistry>();
+        var stopped = new ServerEntry(
+            $"127.0.0.1:{FreePorts.AllocateTcp()}",
+            ServerTier.Database,
+            Incarnation: 1,
+            ClockOffset: 0
+        );
+        await _servers.SubmitAsync(new RegistryChange.Heartbeat(stopped));
+        _registry = new ServerRegistry(_servers, stopped);
     }
 
     public async ValueTask DisposeAsync()
@@ -35,7 +40,7 @@ public sealed class StoreGuardTests : IAsyncLifetime
     [InlineData("files", "/a", "replicated", null, "add --files /a")]
     [InlineData("files", "/a", "replicated", "/b", "add --files /a")]
     [InlineData("replicated", null, "files", "/a", "run it once with --store replicated --files DIR")]
-    public async Task A_switch_that_would_leave_the_scores_behind_is_rejected(
+    public async Task Store_switch_that_would_lose_the_scores_is_rejected(
         string oldStore,
         string? oldDirectory,
         string newStore,
@@ -43,31 +48,33 @@ public sealed class StoreGuardTests : IAsyncLifetime
         string advice
     )
     {
-        await JoinAsync(oldStore, oldDirectory);
+        await RegisterStoreAsync(oldStore, oldDirectory);
 
-        var error = await Assert.ThrowsAsync<CommandException>(() => JoinAsync(newStore, newDirectory));
+        var error = await Assert.ThrowsAsync<CommandException>(() => RegisterStoreAsync(newStore, newDirectory));
 
         Assert.Contains(advice, error.Message, StringComparison.Ordinal);
-        Assert.Equal((oldStore, oldDirectory), _registry.Read(all => (all.Store, all.ScoreDirectory)));
+        Assert.Equal((oldStore, oldDirectory), _registry.Read(state => (state.Store, state.ScoreDirectory)));
     }
 
     [Fact]
     public async Task A_switch_with_the_same_directory_succeeds_and_stops_a_server_that_missed_it()
     {
-        var old = await JoinAsync("replicated", "/a");
-        var watching = old.WatchAsync(Cancellation);
+        var oldGuard = await RegisterStoreAsync("replicated", "/a");
+        var watching = oldGuard.WatchAsync(Cancellation);
         Assert.False(watching.IsCompleted);
 
-        await JoinAsync("files", "/a");
+        await RegisterStoreAsync("files", "/a");
 
-        var error = await Assert.ThrowsAsync<CommandException>(() => watching.WaitAsync(Until.Limit, Cancellation));
+        var error = await Assert.ThrowsAsync<CommandException>(() =>
+            watching.WaitAsync(Eventually.DefaultTimeout, Cancellation)
+        );
         Assert.Contains("switched to --store files", error.Message, StringComparison.Ordinal);
     }
 
-    private async Task<StoreGuard> JoinAsync(string store, string? directory)
+    private async Task<StoreGuard> RegisterStoreAsync(string store, string? directory)
     {
         var guard = new StoreGuard(_registry, store, directory);
-        await guard.JoinAsync(Tier.Database, Cancellation);
+        await guard.RegisterStoreAsync(ServerTier.Database, Cancellation);
         return guard;
     }
 }

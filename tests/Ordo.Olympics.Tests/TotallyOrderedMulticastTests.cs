@@ -9,61 +9,65 @@ public sealed class TotallyOrderedMulticastTests
     [Fact]
     public void A_message_is_held_back_until_every_member_has_acknowledged_it()
     {
-        var (first, second, third) = (Member(0, of: 3), Member(1, of: 3), Member(2, of: 3));
+        var (first, second, third) = (
+            CreateMember(0, groupSize: 3),
+            CreateMember(1, groupSize: 3),
+            CreateMember(2, groupSize: 3)
+        );
         var message = first.Multicast("a");
 
         first.ReceiveAck(second.ReceiveMessage(message));
-        Assert.Empty(Deliver(first));
+        Assert.Empty(DeliverAll(first));
 
         first.ReceiveAck(third.ReceiveMessage(message));
-        Assert.Equal(["a"], Deliver(first));
+        Assert.Equal(["a"], DeliverAll(first));
     }
 
     [Fact]
     public void Concurrent_messages_are_delivered_in_the_order_of_their_senders()
     {
-        var (first, second) = (Member(0, of: 2), Member(1, of: 2));
+        var (first, second) = (CreateMember(0, groupSize: 2), CreateMember(1, groupSize: 2));
         var fromSecond = second.Multicast("b");
         var fromFirst = first.Multicast("a");
 
         var ackOfFirst = first.ReceiveMessage(fromSecond);
-        Assert.Empty(Deliver(first));
+        Assert.Empty(DeliverAll(first));
         first.ReceiveAck(second.ReceiveMessage(fromFirst));
         second.ReceiveAck(ackOfFirst);
 
-        Assert.Equal(["a", "b"], Deliver(first));
-        Assert.Equal(["a", "b"], Deliver(second));
+        Assert.Equal(["a", "b"], DeliverAll(first));
+        Assert.Equal(["a", "b"], DeliverAll(second));
     }
 
     [Fact]
     public void A_duplicate_is_acknowledged_but_not_delivered_again()
     {
-        var message = Member(0, of: 2).Multicast("a");
-        var receiver = Member(1, of: 2);
+        var message = CreateMember(0, groupSize: 2).Multicast("a");
+        var receiver = CreateMember(1, groupSize: 2);
         receiver.ReceiveMessage(message);
-        Assert.Equal(["a"], Deliver(receiver));
+        Assert.Equal(["a"], DeliverAll(receiver));
 
         Assert.Equal(message.Timestamp, receiver.ReceiveMessage(message).Message);
-        Assert.Empty(Deliver(receiver));
+        Assert.Empty(DeliverAll(receiver));
     }
 
     [Fact]
     public void A_removed_member_no_longer_blocks_delivery()
     {
-        var member = Member(0, of: 2);
+        var member = CreateMember(0, groupSize: 2);
         member.Multicast("a");
-        Assert.Empty(Deliver(member));
+        Assert.Empty(DeliverAll(member));
 
         member.RemoveMember(1);
-        Assert.Equal(["a"], Deliver(member));
+        Assert.Equal(["a"], DeliverAll(member));
     }
 
     [Fact]
-    public void All_members_deliver_every_message_in_one_order_despite_restarts_and_broken_channels()
+    public void Total_order_holds_despite_restarts_and_broken_channels()
     {
-        foreach (var seed in TestSeed.Range(0, TestRun.Rounds(defaultTier: 200, higherTiers: 3000)))
+        foreach (var seed in TestSeed.GetSeeds(0, TestRun.ChooseRounds(defaultTier: 200, higherTiers: 3000)))
         {
-            Assert.True(new Network(seed, reorders: false).DeliversInOneOrder(), $"Seed {seed} failed.");
+            Assert.True(new SimulatedNetwork(seed, reorders: false).RunAndCheckTotalOrder(), $"Seed {seed} failed.");
         }
     }
 
@@ -71,13 +75,16 @@ public sealed class TotallyOrderedMulticastTests
     public void Channels_that_reorder_break_the_algorithm()
     {
         var seeds = Enumerable.Range(0, 20);
-        Assert.Contains(seeds, seed => !new Network((ulong)seed, reorders: true).DeliversInOneOrder());
+        Assert.Contains(seeds, seed => !new SimulatedNetwork((ulong)seed, reorders: true).RunAndCheckTotalOrder());
     }
 
-    private static TotallyOrderedMulticast<string> Member(int self, int of, MulticastState<string>? state = null) =>
-        new(Enumerable.Range(0, of), self, state);
+    private static TotallyOrderedMulticast<string> CreateMember(
+        int self,
+        int groupSize,
+        MulticastState<string>? state = null
+    ) => new(Enumerable.Range(0, groupSize), self, state);
 
-    private static List<string> Deliver(TotallyOrderedMulticast<string> member)
+    private static List<string> DeliverAll(TotallyOrderedMulticast<string> member)
     {
         var payloads = new List<string>();
         while (member.TryDeliver(out var message))
@@ -88,34 +95,37 @@ public sealed class TotallyOrderedMulticastTests
         return payloads;
     }
 
-    private sealed class Network(ulong seed, bool reorders)
+    private sealed class SimulatedNetwork(ulong seed, bool reorders)
     {
-        private const int Size = 3;
+        private const int GroupSize = 3;
 
         private readonly SeededRandom _random = new(seed);
-        private readonly List<TotallyOrderedMulticast<string>> _members = [.. Everyone.Select(n => Member(n, Size))];
-        private readonly List<List<string>> _delivered = [.. Everyone.Select(_ => new List<string>())];
-        private readonly Dictionary<(int From, int To), List<object>> _channels = Everyone
-            .SelectMany(from => Others(from).Select(to => (from, to)))
+        private readonly List<TotallyOrderedMulticast<string>> _members =
+        [
+            .. MemberIds.Select(n => CreateMember(n, GroupSize)),
+        ];
+        private readonly List<List<string>> _delivered = [.. MemberIds.Select(_ => new List<string>())];
+        private readonly Dictionary<(int From, int To), List<object>> _channels = MemberIds
+            .SelectMany(from => GetOtherMembers(from).Select(to => (from, to)))
             .ToDictionary(pair => pair, _ => new List<object>());
 
-        private static IEnumerable<int> Everyone => Enumerable.Range(0, Size);
+        private static IEnumerable<int> MemberIds => Enumerable.Range(0, GroupSize);
 
-        public bool DeliversInOneOrder()
+        public bool RunAndCheckTotalOrder()
         {
             var sent = new List<MulticastMessage<string>>();
             for (var step = 0; step < 200; step++)
             {
-                var member = _random.Below(Size);
-                var other = Others(member).ElementAt(_random.Below(Size - 1));
-                switch (_random.Below(20))
+                var member = _random.Next(GroupSize);
+                var other = GetOtherMembers(member).ElementAt(_random.Next(GroupSize - 1));
+                switch (_random.Next(20))
                 {
                     case < 3:
                         sent.Add(_members[member].Multicast($"message {step}"));
                         SendToOthers(member, sent[^1]);
                         break;
                     case 3:
-                        _members[member] = Member(member, Size, _members[member].GetState());
+                        _members[member] = CreateMember(member, GroupSize, _members[member].GetState());
                         Reconnect(member, other);
                         break;
                     default:
@@ -136,11 +146,11 @@ public sealed class TotallyOrderedMulticastTests
             return _delivered.TrueForAll(expected.SequenceEqual);
         }
 
-        private static IEnumerable<int> Others(int self) => Everyone.Where(member => member != self);
+        private static IEnumerable<int> GetOtherMembers(int self) => MemberIds.Where(member => member != self);
 
         private void SendToOthers(int from, object packet)
         {
-            foreach (var to in Others(from))
+            foreach (var to in GetOtherMembers(from))
             {
                 _channels[(from, to)].Add(packet);
             }
@@ -148,7 +158,7 @@ public sealed class TotallyOrderedMulticastTests
 
         private void Reconnect(int from, int to)
         {
-            var (messages, acks) = _members[from].Retransmission();
+            var (messages, acks) = _members[from].GetRetransmissions();
             _channels[(from, to)].Clear();
             _channels[(from, to)].AddRange([.. messages, .. acks]);
         }
@@ -161,7 +171,7 @@ public sealed class TotallyOrderedMulticastTests
                 return;
             }
 
-            var index = reorders ? _random.Below(channel.Count) : 0;
+            var index = reorders ? _random.Next(channel.Count) : 0;
             var packet = channel[index];
             channel.RemoveAt(index);
             if (packet is MulticastMessage<string> message)
@@ -173,7 +183,7 @@ public sealed class TotallyOrderedMulticastTests
                 _members[to].ReceiveAck((MulticastAck)packet);
             }
 
-            _delivered[to].AddRange(Deliver(_members[to]));
+            _delivered[to].AddRange(DeliverAll(_members[to]));
         }
     }
 }

@@ -11,10 +11,10 @@ namespace Ordo.TestSupport;
 public static class FreePorts
 {
     /// <summary>Below it stand the published ports of many programs.</summary>
-    private const int First = 10_000;
+    private const int MinPort = 10_000;
 
     /// <summary>Linux gives 32768 and more to outgoing connections (ip_local_port_range).</summary>
-    private const int End = 32_500;
+    private const int MaxPortExclusive = 32_500;
 
     /// <summary>
     /// The most ports that one cluster or ring of the tests takes is 120; so 45 test programs have a block at the same
@@ -22,53 +22,53 @@ public static class FreePorts
     /// </summary>
     private const int BlockSize = 500;
 
-    private const int Blocks = (End - First) / BlockSize;
+    private const int BlockCount = (MaxPortExclusive - MinPort) / BlockSize;
 
-    private static readonly Lock OneAtATime = new();
+    private static readonly Lock AllocationLock = new();
 
     /// <summary>
     /// A file that is held open says to the others that its block is taken; the system closes it with this process,
     /// however that ends.
     /// </summary>
-    private static readonly List<FileStream> Claims = [];
+    private static readonly List<FileStream> LockFiles = [];
 
-    private static readonly string ClaimFolder = Path.Combine(
+    private static readonly string LockDirectory = Path.Combine(
         Path.GetTempPath(),
         $"ordo-test-ports-{Environment.UserName}"
     );
 
-    private static int _next;
-    private static int _end;
-    private static int _nextTwin;
-    private static int _endOfTwins;
+    private static int _nextPort;
+    private static int _blockEnd;
+    private static int _nextPairedPort;
+    private static int _pairedBlockEnd;
 
     /// <summary>A port for a listener of TCP.</summary>
-    public static int Tcp() => Range(1);
+    public static int AllocateTcp() => AllocateRange(1);
 
     /// <summary>A port for UDP.</summary>
-    public static int Udp() => Take(1, port => CanBind(SocketType.Dgram, ProtocolType.Udp, port));
+    public static int AllocateUdp() => Allocate(1, port => CanBind(SocketType.Dgram, ProtocolType.Udp, port));
 
     /// <summary>The first of so many ports in a row, at most 500, for listeners of TCP.</summary>
-    public static int Range(int count) => Take(count, IsFree);
+    public static int AllocateRange(int count) => Allocate(count, IsFree);
 
     /// <summary>
     /// The first of some ports in a row, each free together with the one so far below it: for servers with two ports at
     /// a fixed distance.
     /// </summary>
-    public static int RangeWithTwins(int count, int distance)
+    public static int AllocatePairedRange(int count, int distance)
     {
-        lock (OneAtATime)
+        lock (AllocationLock)
         {
             while (true)
             {
-                if (_nextTwin + count > _endOfTwins)
+                if (_nextPairedPort + count > _pairedBlockEnd)
                 {
-                    _nextTwin = ClaimBlock(distance);
-                    _endOfTwins = _nextTwin + BlockSize;
+                    _nextPairedPort = ClaimBlock(distance);
+                    _pairedBlockEnd = _nextPairedPort + BlockSize;
                 }
 
-                var first = _nextTwin;
-                _nextTwin += count;
+                var first = _nextPairedPort;
+                _nextPairedPort += count;
                 if (Enumerable.Range(first, count).All(port => IsFree(port) && IsFree(port - distance)))
                 {
                     return first;
@@ -80,21 +80,21 @@ public static class FreePorts
     /// <summary>Whether a listener of TCP can be opened on a port, whatever address of this machine it takes.</summary>
     public static bool IsFree(int port) => CanBind(SocketType.Stream, ProtocolType.Tcp, port);
 
-    private static int Take(int count, Func<int, bool> isFree)
+    private static int Allocate(int count, Func<int, bool> isFree)
     {
         ArgumentOutOfRangeException.ThrowIfGreaterThan(count, BlockSize);
-        lock (OneAtATime)
+        lock (AllocationLock)
         {
             while (true)
             {
-                if (_next + count > _end)
+                if (_nextPort + count > _blockEnd)
                 {
-                    _next = ClaimBlock();
-                    _end = _next + BlockSize;
+                    _nextPort = ClaimBlock();
+                    _blockEnd = _nextPort + BlockSize;
                 }
 
-                var first = _next;
-                _next += count;
+                var first = _nextPort;
+                _nextPort += count;
                 if (Enumerable.Range(first, count).All(isFree))
                 {
                     return first;
@@ -103,32 +103,36 @@ public static class FreePorts
         }
     }
 
-    /// <param name="twins">How far below it another block is to be claimed as well; 0 for none.</param>
-    private static int ClaimBlock(int twins = 0)
+    /// <param name="pairDistance">How far below it another block is to be claimed as well; 0 for none.</param>
+    private static int ClaimBlock(int pairDistance = 0)
     {
-        var start = Random.Shared.Next(Blocks);
-        for (var i = 0; i < Blocks; i++)
+        var start = Random.Shared.Next(BlockCount);
+        for (var i = 0; i < BlockCount; i++)
         {
-            var first = First + ((start + i) % Blocks * BlockSize);
-            if (first - twins >= First && TryClaim(first) && (twins == 0 || TryClaim(first - twins)))
+            var first = MinPort + ((start + i) % BlockCount * BlockSize);
+            if (
+                first - pairDistance >= MinPort
+                && TryClaimBlock(first)
+                && (pairDistance == 0 || TryClaimBlock(first - pairDistance))
+            )
             {
                 return first; // One whose twin is taken stays claimed: there are enough.
             }
         }
 
         throw new InvalidOperationException(
-            $"All blocks of ports from {First} to {End} are taken; {ClaimFolder} has a file for each."
+            $"All blocks of ports from {MinPort} to {MaxPortExclusive} are taken; {LockDirectory} has a file for each."
         );
     }
 
-    private static bool TryClaim(int first)
+    private static bool TryClaimBlock(int first)
     {
         try
         {
-            Directory.CreateDirectory(ClaimFolder);
-            Claims.Add(
+            Directory.CreateDirectory(LockDirectory);
+            LockFiles.Add(
                 new FileStream(
-                    Path.Combine(ClaimFolder, $"{first}"),
+                    Path.Combine(LockDirectory, $"{first}"),
                     FileMode.OpenOrCreate,
                     FileAccess.ReadWrite,
                     FileShare.None

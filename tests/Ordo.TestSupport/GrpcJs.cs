@@ -4,15 +4,19 @@ namespace Ordo.TestSupport;
 public static class GrpcJs
 {
     /// <summary>The directory that holds the packages of Node/package.json.</summary>
-    public static string Modules { get; } = Path.Combine(Repository.Root, "artifacts", "grpc-js", "node_modules");
+    public static string ModulesDirectory { get; } =
+        Path.Combine(Repository.Root, "artifacts", "grpc-js", "node_modules");
 
     /// <summary>Starts a script from the output directory of the tests.</summary>
-    public static RunningProgram Start(string script, params IReadOnlyList<string> arguments)
+    public static TestProcess StartScript(string script, params IReadOnlyList<string> arguments)
     {
         Prerequisite.RequirePrograms("node");
-        Prerequisite.Require(Directory.Exists(Path.Combine(Modules, "@grpc/grpc-js")), "the npm package @grpc/grpc-js");
-        var environment = new Dictionary<string, string> { ["NODE_PATH"] = Modules };
-        return RunningProgram.Start(
+        Prerequisite.Require(
+            Directory.Exists(Path.Combine(ModulesDirectory, "@grpc/grpc-js")),
+            "the npm package @grpc/grpc-js"
+        );
+        var environment = new Dictionary<string, string> { ["NODE_PATH"] = ModulesDirectory };
+        return TestProcess.Start(
             AppContext.BaseDirectory,
             "node",
             [Path.Combine(AppContext.BaseDirectory, script), .. arguments],

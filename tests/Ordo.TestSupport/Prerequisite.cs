@@ -12,16 +12,16 @@ public static class Prerequisite
     /// machine.
     /// </summary>
     /// <param name="isAvailable">Whether this machine has it.</param>
-    /// <param name="what">What is needed, for example "the package chromium".</param>
-    public static void Require([DoesNotReturnIf(false)] bool isAvailable, string what)
+    /// <param name="description">What is needed, for example "the package chromium".</param>
+    public static void Require([DoesNotReturnIf(false)] bool isAvailable, string description)
     {
         var context = TestContext.Current;
         if (context.TestClass is IXunitTestClass testClass)
         {
-            var tier = TierAttribute.Of(testClass.Class, (context.TestMethod as IXunitTestMethod)?.Method);
+            var tier = TierAttribute.GetTier(testClass.Class, (context.TestMethod as IXunitTestMethod)?.Method);
             Assert.True(
                 tier > TestTier.Default,
-                $"This test needs {what}, so it cannot be in the default tier. Add [Tier(TestTier.Integration)]."
+                $"This test needs {description}, so it cannot be in the default tier. Add [Tier(TestTier.Integration)]."
             );
         }
 
@@ -30,7 +30,7 @@ public static class Prerequisite
             return;
         }
 
-        var message = $"This test needs {what}. eng/install-test-deps installs the required packages.";
+        var message = $"This test needs {description}. eng/install-test-deps installs the required packages.";
         Assert.False(TestRun.IsCi, message);
         Assert.Skip(message);
     }

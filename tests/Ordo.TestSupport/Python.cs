@@ -9,9 +9,9 @@ public static class Python
     /// <summary>
     /// The distribution's interpreter, which sees the packages that <c>eng/install-test-deps</c> installs.
     /// </summary>
-    private const string Program = "/usr/bin/python3";
+    private const string InterpreterPath = "/usr/bin/python3";
 
-    private static readonly ConcurrentDictionary<string, bool> Imports = new();
+    private static readonly ConcurrentDictionary<string, bool> ImportCache = new();
 
     /// <summary>Starts a script. Python and the packages are a <see cref="Prerequisite"/> of the test.</summary>
     /// <param name="script">The path of the script, relative to the output directory of the tests.</param>
@@ -19,21 +19,21 @@ public static class Python
     /// The modules that it imports from outside the standard library, for example <c>zmq</c>.
     /// </param>
     /// <param name="arguments">Its command-line arguments.</param>
-    public static RunningProgram Start(
+    public static TestProcess StartScript(
         string script,
         IReadOnlyList<string> packages,
         params IReadOnlyList<string> arguments
     )
     {
-        Prerequisite.Require(File.Exists(Program), Program);
+        Prerequisite.Require(File.Exists(InterpreterPath), InterpreterPath);
         foreach (var package in packages)
         {
-            Prerequisite.Require(Imports.GetOrAdd(package, CanImport), $"the Python module {package}");
+            Prerequisite.Require(ImportCache.GetOrAdd(package, CanImport), $"the Python module {package}");
         }
 
-        return RunningProgram.Start(
+        return TestProcess.Start(
             AppContext.BaseDirectory,
-            Program,
+            InterpreterPath,
             ["-u", Path.Combine(AppContext.BaseDirectory, script), .. arguments]
         );
     }
@@ -41,7 +41,7 @@ public static class Python
     private static bool CanImport(string package)
     {
         using var probe = Process.Start(
-            new ProcessStartInfo(Program, ["-c", $"import {package}"])
+            new ProcessStartInfo(InterpreterPath, ["-c", $"import {package}"])
             {
                 UseShellExecute = false,
                 RedirectStandardError = true,

@@ -7,35 +7,37 @@ public static class Repository
     public static string Root { get; } = FindRoot();
 
     /// <summary>How these tests were built: <c>release</c> or <c>debug</c>.</summary>
-    public static string Configuration { get; } =
+    public static string BuildConfiguration { get; } =
         Path.GetFileName(Path.TrimEndingDirectorySeparator(AppContext.BaseDirectory));
 
     /// <summary>The executable <c>ordo</c>: <c>ORDO_EXE</c>, or the one that was built with these tests.</summary>
-    public static string Ordo =>
-        Environment.GetEnvironmentVariable("ORDO_EXE") is { Length: > 0 } named
-            ? Path.GetFullPath(named)
-            : Built("Ordo.Cli", "ordo");
+    public static string OrdoExecutable =>
+        Environment.GetEnvironmentVariable("ORDO_EXE") is { Length: > 0 } overridePath
+            ? Path.GetFullPath(overridePath)
+            : GetExecutablePath("Ordo.Cli", "ordo");
 
     /// <summary>The executable of a project that was built with these tests.</summary>
-    public static string Built(string project, string program)
+    public static string GetExecutablePath(string project, string program)
     {
-        var built = Path.GetFullPath(Path.Combine(AppContext.BaseDirectory, "../..", project, Configuration, program));
-        return File.Exists(built)
-            ? built
+        var path = Path.GetFullPath(
+            Path.Combine(AppContext.BaseDirectory, "../..", project, BuildConfiguration, program)
+        );
+        return File.Exists(path)
+            ? path
             : throw new InvalidOperationException(
-                $"There is no {built}: build {project} in the configuration {Configuration}."
+                $"There is no {path}: build {project} in the configuration {BuildConfiguration}."
             );
     }
 
     /// <summary>Returns the full path for a path that is relative to <see cref="Root"/>.</summary>
-    public static string PathOf(string relative) => Path.Combine(Root, relative);
+    public static string GetFullPath(string relative) => Path.Combine(Root, relative);
 
     /// <summary>
     /// Returns the matching files in some directories and below. All paths are relative to <see cref="Root"/>.
     /// </summary>
-    public static IEnumerable<string> FilesBelow(IEnumerable<string> folders, string pattern) =>
+    public static IEnumerable<string> EnumerateFiles(IEnumerable<string> folders, string pattern) =>
         folders
-            .Select(PathOf)
+            .Select(GetFullPath)
             .Where(Directory.Exists)
             .SelectMany(folder => Directory.EnumerateFiles(folder, pattern, SearchOption.AllDirectories))
             .Select(file => Path.GetRelativePath(Root, file).Replace('\\', '/'))

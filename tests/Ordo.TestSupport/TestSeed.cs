@@ -16,16 +16,16 @@ public static class TestSeed
     /// </summary>
     private const int FixedSeed = 1_000_000;
 
-    private static readonly ConcurrentDictionary<string, bool> TestsThatUsedIt = new();
+    private static readonly ConcurrentDictionary<string, bool> SeededTests = new();
 
-    internal static int Value { get; } = Choose();
+    internal static int Value { get; } = ChooseSeed();
 
     /// <summary>Returns the seed. If the current test fails, its failure message names the seed.</summary>
     public static int Get()
     {
         if (TestContext.Current.Test is { } test)
         {
-            TestsThatUsedIt[test.UniqueID] = true;
+            SeededTests[test.UniqueID] = true;
         }
 
         return Value;
@@ -34,7 +34,7 @@ public static class TestSeed
     /// <summary>
     /// Returns the seeds 1 to <paramref name="fixedCount"/>, and then consecutive seeds from <see cref="Get"/>.
     /// </summary>
-    public static IEnumerable<ulong> Range(int fixedCount, int variableCount = 1)
+    public static IEnumerable<ulong> GetSeeds(int fixedCount, int variableCount = 1)
     {
         var first = (ulong)Get();
         var fixedSeeds = Enumerable.Range(1, fixedCount).Select(seed => (ulong)seed);
@@ -48,9 +48,9 @@ public static class TestSeed
         property.Check(Config.QuickThrowOnFailure.WithQuietOnSuccess(true).WithReplay((ulong)Get(), Gamma));
     }
 
-    internal static bool WasUsedBy(string testId) => TestsThatUsedIt.ContainsKey(testId);
+    internal static bool WasUsedBy(string testId) => SeededTests.ContainsKey(testId);
 
-    private static int Choose()
+    private static int ChooseSeed()
     {
         var text = Environment.GetEnvironmentVariable("ORDO_TEST_SEED");
         if (string.IsNullOrEmpty(text))

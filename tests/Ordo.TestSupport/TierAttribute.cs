@@ -15,7 +15,7 @@ public sealed class TierAttribute(TestTier tier) : Attribute, ITraitAttribute
     public IReadOnlyCollection<KeyValuePair<string, string>> GetTraits() => [new("Tier", tier.ToString())];
 
     /// <summary>Returns the tier of a test method, or of its class if <paramref name="method"/> is null.</summary>
-    internal static TestTier Of(Type testClass, MethodInfo? method)
+    internal static TestTier GetTier(Type testClass, MethodInfo? method)
     {
         var nearest = method?.GetCustomAttribute<TierAttribute>()
             ?? testClass.GetCustomAttribute<TierAttribute>()

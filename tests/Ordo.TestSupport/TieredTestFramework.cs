@@ -24,7 +24,7 @@ public sealed class TieredTestFramework : XunitTestFramework
             Func<ITestCase, ValueTask<bool>> discoveryCallback
         )
         {
-            if (TierAttribute.Of(testMethod.TestClass.Class, testMethod.Method) > TestRun.Tier)
+            if (TierAttribute.GetTier(testMethod.TestClass.Class, testMethod.Method) > TestRun.Tier)
             {
                 return ValueTask.FromResult(true); // True means that discovery continues with the next method.
             }

@@ -13,7 +13,7 @@ internal sealed class FilesFailoverBench(int firstPort)
 {
     private const int ServerCount = 3;
     private const int PortsPerServer = 3;
-    private const string LeaderLine = "FOLLOWER: New leader is ";
+    private const string NewLeaderLinePrefix = "FOLLOWER: New leader is ";
 
     private static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(30);
 
@@ -31,10 +31,10 @@ internal sealed class FilesFailoverBench(int firstPort)
             ),
     ];
 
-    public static Verb CreateVerb()
+    public static CliCommand CreateCommand()
     {
-        var rounds = VerbOptions.Number("--rounds", "How often the leader is killed. Default 10.", 1, 1000);
-        var verb = new Verb(
+        var rounds = CliOptions.NumberOption("--rounds", "How often the leader is killed. Default 10.", 1, 1000);
+        var command = new CliCommand(
             "files-failover",
             "Kills the leader of three file servers with SIGKILL, and measures the time until the next command succeeds.",
             "dotnet run -c Release --project tools/Ordo.Benchmarks -- files-failover --rounds 20"
@@ -42,12 +42,12 @@ internal sealed class FilesFailoverBench(int firstPort)
         {
             rounds,
         };
-        verb.SetAction(parsed =>
-            BenchCommand.StoppableAsync(async stop =>
+        command.SetAction(parsed =>
+            BenchCommand.RunCancelableAsync(async stop =>
             {
-                using var directory = TemporaryDirectory.Create(parent: null, mustBeDisk: true);
+                using var directory = TemporaryDirectory.Create(parent: null, requireDisk: true);
                 Environment.CurrentDirectory = directory.Path; // The servers write their history files here.
-                var bench = new FilesFailoverBench(LocalPorts.FindFree(ServerCount * PortsPerServer));
+                var bench = new FilesFailoverBench(LocalPorts.FindFreePorts(ServerCount * PortsPerServer));
                 var times = await bench.RunAsync((int)(parsed.GetValue(rounds) ?? 10), stop);
                 times.Sort();
                 Console.Out.WriteLine(
@@ -55,7 +55,7 @@ internal sealed class FilesFailoverBench(int firstPort)
                 );
             })
         );
-        return verb;
+        return command;
     }
 
     /// <summary>Returns the milliseconds from each kill to the response to the next command.</summary>
@@ -63,14 +63,14 @@ internal sealed class FilesFailoverBench(int firstPort)
     {
         var all = Enumerable.Range(0, ServerCount).ToList();
         var config = all.Select(server =>
-            $"{server} 127.0.0.1 {PortOf(server, 0)} {PortOf(server, 1)} {PortOf(server, 2)}"
+            $"{server} 127.0.0.1 {GetPort(server, 0)} {GetPort(server, 1)} {GetPort(server, 2)}"
         );
         await File.WriteAllLinesAsync("servers.config", config, stop);
         try
         {
-            all.ForEach(Start);
-            var leader = (await Task.WhenAll(all.Select(server => NextLeaderAsync(server, stop))))[0];
-            await ExpectAsync(leader, "create log", "CREATED", stop);
+            all.ForEach(StartServer);
+            var leader = (await Task.WhenAll(all.Select(server => WaitForLeaderAsync(server, stop))))[0];
+            await SendAndVerifyAsync(leader, "create log", "CREATED", stop);
             var contents = new StringBuilder();
             List<double> times = [];
             for (var round = 0; round < rounds; round++)
@@ -78,14 +78,14 @@ internal sealed class FilesFailoverBench(int firstPort)
                 var survivor = (leader + 1 + (round % 2)) % ServerCount;
                 var killedAt = Stopwatch.GetTimestamp();
                 await _servers[leader]!.KillAsync();
-                await ExpectAsync(survivor, $"append log {round}", "WROTE", stop);
+                await SendAndVerifyAsync(survivor, $"append log {round}", "WROTE", stop);
                 times.Add(Stopwatch.GetElapsedTime(killedAt).TotalMilliseconds);
 
                 var killed = leader;
-                Start(killed);
-                leader = await NextLeaderAsync(killed, stop);
+                StartServer(killed);
+                leader = await WaitForLeaderAsync(killed, stop);
                 contents.Append($"{round}\n");
-                await ExpectAsync(killed, "read log", $"'log':\n{contents}", stop);
+                await SendAndVerifyAsync(killed, "read log", $"'log':\n{contents}", stop);
             }
 
             return times;
@@ -100,28 +100,28 @@ internal sealed class FilesFailoverBench(int firstPort)
         }
     }
 
-    private int PortOf(int server, int offset) => firstPort + (server * PortsPerServer) + offset;
+    private int GetPort(int server, int offset) => firstPort + (server * PortsPerServer) + offset;
 
-    private void Start(int server)
+    private void StartServer(int server)
     {
         _servers[server]?.Dispose();
         _leaders[server].Reader.TryRead(out _);
         _servers[server] = ChildProcess.Start(["classic", "files", $"{server}", "servers.config"], line =>
         {
-            if (line.StartsWith(LeaderLine, StringComparison.Ordinal))
+            if (line.StartsWith(NewLeaderLinePrefix, StringComparison.Ordinal))
             {
-                _leaders[server].Writer.TryWrite(int.Parse(line.AsSpan(LeaderLine.Length)));
+                _leaders[server].Writer.TryWrite(int.Parse(line.AsSpan(NewLeaderLinePrefix.Length)));
             }
         });
     }
 
-    private Task<int> NextLeaderAsync(int server, CancellationToken stop) =>
+    private Task<int> WaitForLeaderAsync(int server, CancellationToken stop) =>
         _leaders[server].Reader.ReadAsync(stop).AsTask().WaitAsync(StartTimeout, stop);
 
-    private async Task ExpectAsync(int server, string command, string expected, CancellationToken stop)
+    private async Task SendAndVerifyAsync(int server, string command, string expected, CancellationToken stop)
     {
         using var client = new TcpClient();
-        await client.ConnectAsync("127.0.0.1", PortOf(server, 2), stop);
+        await client.ConnectAsync("127.0.0.1", GetPort(server, 2), stop);
         var request = Convert.ToBase64String(Encoding.UTF8.GetBytes(command));
         var stream = client.GetStream();
         await stream.WriteAsync(Encoding.ASCII.GetBytes(request), stop);

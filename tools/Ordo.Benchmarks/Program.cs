@@ -5,15 +5,15 @@ using Ordo.Cli;
 // `ordo` with more verbs: the members under load are this program again, started with `serve`.
 return OrdoProgram.Run(
     args,
-    ("embedded", Verbs.CreateEmbedded),
-    ("etcd", Verbs.CreateEtcd),
-    ("restart", Verbs.CreateRestart),
-    ("members", Verbs.CreateMembers),
-    ("files-failover", FilesFailoverBench.CreateVerb),
-    ("topics", Verbs.CreateTopics),
-    ("readers", Verbs.CreateReaders),
-    ("primary", PrimaryBench.Create),
-    ("numbers", Verbs.CreateNumbers),
-    ("register-memory", Verbs.CreateRegisterMemory),
-    ("tcp-ids", Verbs.CreateTcpIds)
+    ("embedded", BenchmarkCommands.CreateEmbeddedCommand),
+    ("etcd", BenchmarkCommands.CreateEtcdCommand),
+    ("restart", BenchmarkCommands.CreateRestartCommand),
+    ("members", BenchmarkCommands.CreateMembersCommand),
+    ("files-failover", FilesFailoverBench.CreateCommand),
+    ("topics", BenchmarkCommands.CreateTopicsCommand),
+    ("readers", BenchmarkCommands.CreateReadersCommand),
+    ("primary", PrimarySequencerBench.CreateCommand),
+    ("numbers", BenchmarkCommands.CreateNumbersCommand),
+    ("register-memory", BenchmarkCommands.CreateRegisterMemoryCommand),
+    ("tcp-ids", BenchmarkCommands.CreateTcpIdsCommand)
 );

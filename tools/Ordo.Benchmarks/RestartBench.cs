@@ -8,17 +8,17 @@ using Ordo.CommandLine;
 namespace Ordo.Benchmarks;
 
 /// <summary>What a member needs for what it has given.</summary>
-/// <param name="Id">Its number.</param>
+/// <param name="MemberId">Its number.</param>
 /// <param name="ResidentBytes">Its resident memory when all ids were given.</param>
 /// <param name="DiskBytes">What its directory then takes.</param>
 /// <param name="ReadyMs">How long it took from its new start, after a kill, until it was ready.</param>
-internal sealed record RestartUse(int Id, double ResidentBytes, long DiskBytes, double ReadyMs);
+internal sealed record MemberRestartResult(int MemberId, double ResidentBytes, long DiskBytes, double ReadyMs);
 
 /// <summary>What came of it all.</summary>
-/// <param name="Ids">How many ids were given and checked.</param>
+/// <param name="IdCount">How many ids were given and checked.</param>
 /// <param name="Seconds">How long that took.</param>
 /// <param name="Members">The members.</param>
-internal sealed record RestartResult(int Ids, double Seconds, IReadOnlyList<RestartUse> Members);
+internal sealed record RestartResult(int IdCount, double Seconds, IReadOnlyList<MemberRestartResult> Members);
 
 /// <summary>
 /// Gives many ids; then looks at the memory of each member, kills it, and waits until it is ready again.
@@ -26,63 +26,78 @@ internal sealed record RestartResult(int Ids, double Seconds, IReadOnlyList<Rest
 internal static class RestartBench
 {
     private const int CallersPerMember = 64;
-    private const int ShownEach = 10_000;
-    private const double Mebi = 1024 * 1024;
+    private const int IdsPerProgressUpdate = 10_000;
+    private const double BytesPerMebibyte = 1024 * 1024;
 
     /// <summary>Runs it on a cluster of its own, which is gone afterwards.</summary>
     /// <exception cref="CommandException">
     /// A member does not start, or an id was lost or doubled over all the restarts.
     /// </exception>
     /// <exception cref="OperationCanceledException">It was stopped.</exception>
-    public static async Task<RestartResult> RunAsync(int ids, int members, string? data, CancellationToken stop)
+    public static async Task<RestartResult> RunAsync(
+        int ids,
+        int members,
+        string? dataDirectory,
+        CancellationToken stop
+    )
     {
         using var progress = new ProgressLine();
         progress.Show("starting the members");
-        using var directory = TemporaryDirectory.Create(data, mustBeDisk: true);
+        using var directory = TemporaryDirectory.Create(dataDirectory, requireDisk: true);
         await using var cluster = await TemporaryCluster.StartAsync(
             Path.Combine(directory.Path, "ordo"),
             members,
             stop
         );
-        var benched = BenchMember.Of(cluster);
-        await using var load = new OrdoLoad(benched, count: 1);
-        await load.LeaderAsync(stop);
-        var recorder = new Recorder(Math.Max(1, ids), CallersPerMember * members);
-        var began = Stopwatch.GetTimestamp();
-        load.Begin();
-        var callers = new ParallelOptions
+        var benchMembers = BenchMember.FromCluster(cluster);
+        await using var workload = new OrdoWorkload(benchMembers, idsPerRequest: 1);
+        await workload.FindLeaderAsync(stop);
+        var recorder = new SampleRecorder(Math.Max(1, ids), CallersPerMember * members);
+        var startedAt = Stopwatch.GetTimestamp();
+        workload.BeginRun();
+        var parallelOptions = new ParallelOptions
         {
             MaxDegreeOfParallelism = CallersPerMember * members,
             CancellationToken = stop,
         };
-        await Parallel.ForEachAsync(Enumerable.Range(0, ids), callers, async (number, _) =>
+        await Parallel.ForEachAsync(Enumerable.Range(0, ids), parallelOptions, async (number, _) =>
         {
-            recorder.Add(await load.AskAsync(number % members), TimeSpan.Zero);
-            if (number % ShownEach == 0)
+            recorder.Add(await workload.SendRequestAsync(number % members), TimeSpan.Zero);
+            if (number % IdsPerProgressUpdate == 0)
             {
                 progress.Show($"{number} of {ids} ids");
             }
         });
-        var seconds = Stopwatch.GetElapsedTime(began).TotalSeconds;
+        var seconds = Stopwatch.GetElapsedTime(startedAt).TotalSeconds;
 
-        var uses = new List<RestartUse>();
-        foreach (var (member, before) in cluster.Members.Zip(benched))
+        var memberResults = new List<MemberRestartResult>();
+        foreach (var (member, benchMember) in cluster.Members.Zip(benchMembers))
         {
             progress.Show($"member {member.Id} is killed and started again");
-            var resident = OrdoLoad.MetricsOf(before).GetValueOrDefault("process_resident_memory_bytes");
-            var files = new DirectoryInfo(cluster.DirectoryOf(member)).EnumerateFiles("*", SearchOption.AllDirectories);
+            var resident = OrdoWorkload.FetchMetrics(benchMember).GetValueOrDefault("process_resident_memory_bytes");
+            var files = new DirectoryInfo(cluster.GetDataDirectory(member)).EnumerateFiles(
+                "*",
+                SearchOption.AllDirectories
+            );
             var disk = files.Sum(file => file.Length);
             await cluster.KillAsync(member);
-            var started = Stopwatch.GetTimestamp();
+            var restartedAt = Stopwatch.GetTimestamp();
             cluster.StartMember(member);
-            await cluster.ReadyAsync(member, stop);
-            uses.Add(new RestartUse(member.Id, resident, disk, Stopwatch.GetElapsedTime(started).TotalMilliseconds));
+            await cluster.WaitUntilReadyAsync(member, stop);
+            memberResults.Add(
+                new MemberRestartResult(
+                    member.Id,
+                    resident,
+                    disk,
+                    Stopwatch.GetElapsedTime(restartedAt).TotalMilliseconds
+                )
+            );
         }
 
-        recorder.Add(await load.AskAsync(0), TimeSpan.Zero);
-        return recorder.Fault(step: 1) is { } fault
-            ? throw new CommandException($"An id was lost or doubled: {fault}.")
-            : new RestartResult(recorder.Count, seconds, uses);
+        recorder.Add(await workload.SendRequestAsync(0), TimeSpan.Zero);
+        return recorder.FindViolation(step: 1) is { } violation
+            ? throw new CommandException($"An id was lost or doubled: {violation}.")
+            : new RestartResult(recorder.Count, seconds, memberResults);
     }
 
     /// <summary>For people.</summary>
@@ -91,10 +106,10 @@ internal static class RestartBench
         var table = new TextTable("member", "RSS MiB", "disk MiB", "ready ms");
         foreach (var member in result.Members)
         {
-            table.Add(
-                $"{member.Id}",
-                $"{member.ResidentBytes / Mebi:F0}",
-                $"{member.DiskBytes / Mebi:F0}",
+            table.AddRow(
+                $"{member.MemberId}",
+                $"{member.ResidentBytes / BytesPerMebibyte:F0}",
+                $"{member.DiskBytes / BytesPerMebibyte:F0}",
                 $"{member.ReadyMs:F0}"
             );
         }
@@ -103,7 +118,7 @@ internal static class RestartBench
         Console.Out.WriteLine(
             string.Create(
                 CultureInfo.InvariantCulture,
-                $"{result.Ids} ids, all but the last of them in {result.Seconds:F1} s; none was lost or doubled, the restarts included."
+                $"{result.IdCount} ids, all but the last of them in {result.Seconds:F1} s; none was lost or doubled, the restarts included."
             )
         );
     }
@@ -114,11 +129,11 @@ internal static class RestartBench
             JsonSerializer.Serialize(
                 new
                 {
-                    ids = result.Ids,
+                    ids = result.IdCount,
                     seconds = Math.Round(result.Seconds, 3),
                     members = result.Members.Select(member => new
                     {
-                        id = member.Id,
+                        id = member.MemberId,
                         residentBytes = member.ResidentBytes,
                         diskBytes = member.DiskBytes,
                         readyMs = Math.Round(member.ReadyMs, 1),

@@ -14,21 +14,21 @@ internal static class TcpIdsBench
     public static async Task<(int Ids, double PerSecond)> RunAsync(
         HostAndPort server,
         int callers,
-        TimeSpan time,
+        TimeSpan duration,
         CancellationToken stop
     )
     {
         var address = new IPEndPoint(IPAddress.Parse(server.Host), server.Port);
         var ids = new ConcurrentDictionary<long, bool>();
-        var began = Stopwatch.GetTimestamp();
+        var startedAt = Stopwatch.GetTimestamp();
         await Task.WhenAll(
             Enumerable
                 .Range(0, callers)
                 .Select(async _ =>
                 {
-                    while (Stopwatch.GetElapsedTime(began) < time)
+                    while (Stopwatch.GetElapsedTime(startedAt) < duration)
                     {
-                        var id = await AskAsync(address, stop);
+                        var id = await RequestIdAsync(address, stop);
                         if (!ids.TryAdd(id, true))
                         {
                             throw new CommandException($"ID {id} was issued twice.");
@@ -36,16 +36,16 @@ internal static class TcpIdsBench
                     }
                 })
         );
-        return (ids.Count, ids.Count / Stopwatch.GetElapsedTime(began).TotalSeconds);
+        return (ids.Count, ids.Count / Stopwatch.GetElapsedTime(startedAt).TotalSeconds);
     }
 
-    private static async Task<long> AskAsync(IPEndPoint server, CancellationToken stop)
+    private static async Task<long> RequestIdAsync(IPEndPoint server, CancellationToken stop)
     {
         using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
         await socket.ConnectAsync(server, stop);
         await socket.SendAsync("get"u8.ToArray(), stop);
-        var answer = new byte[1024];
-        var length = await socket.ReceiveAsync(answer, stop);
-        return long.Parse(Encoding.ASCII.GetString(answer, 0, length), CultureInfo.InvariantCulture);
+        var response = new byte[1024];
+        var length = await socket.ReceiveAsync(response, stop);
+        return long.Parse(Encoding.ASCII.GetString(response, 0, length), CultureInfo.InvariantCulture);
     }
 }

@@ -12,22 +12,22 @@ namespace Ordo.Chord.Benchmarks;
 internal static class BenchCommand
 {
     /// <summary>Builds the verb.</summary>
-    public static Verb Create()
+    public static CliCommand Create()
     {
-        var nodes = VerbOptions.Number("--nodes", "How many processes. Default 6.", 1, 32);
+        var nodes = CliOptions.NumberOption("--nodes", "How many processes. Default 6.", 1, 32);
         var callers = new Option<string>("--callers")
         {
             Description = "How many call at once over the one connection, one run for each number.",
             HelpName = "N,…",
             DefaultValueFactory = _ => "1,64",
         };
-        var seconds = VerbOptions.Seconds("--seconds", "How long each run takes. Default 4.", 0.1, 600);
-        var warmUp = VerbOptions.Seconds("--warm-up", "How long each is warmed up before. Default 2.", 0, 600);
-        var keys = VerbOptions.Number("--keys", "How many keys are saved and found. Default 1000.", 1, 1_000_000);
-        var kills = VerbOptions.Number("--kills", "How many nodes are killed at the end. Default 2.", 0, 16);
-        var basePort = VerbOptions.Number("--base-port", "Node i listens on base + 10·i. Default 7600.", 1, 60000);
-        var json = VerbOptions.Json();
-        var verb = new Verb(
+        var seconds = CliOptions.SecondsOption("--seconds", "How long each run takes. Default 4.", 0.1, 600);
+        var warmUp = CliOptions.SecondsOption("--warm-up", "How long each is warmed up before. Default 2.", 0, 600);
+        var keys = CliOptions.NumberOption("--keys", "How many keys are saved and found. Default 1000.", 1, 1_000_000);
+        var kills = CliOptions.NumberOption("--kills", "How many nodes are killed at the end. Default 2.", 0, 16);
+        var basePort = CliOptions.NumberOption("--base-port", "Node i listens on base + 10·i. Default 7600.", 1, 60000);
+        var json = CliOptions.JsonOption();
+        var command = new CliCommand(
             "bench",
             "Starts a ring of processes and measures it: finds and saves of one client over one connection, and how long keys are out of reach after a node is killed.",
             "dotnet run -c Release --project tools/Ordo.Chord.Benchmarks -- bench",
@@ -43,7 +43,7 @@ internal static class BenchCommand
             basePort,
             json,
         };
-        verb.SetAction(
+        command.SetAction(
             (parsed, _) =>
             {
                 var count = (int)(parsed.GetValue(nodes) ?? 6);
@@ -51,7 +51,7 @@ internal static class BenchCommand
                     new RingBenchOptions(
                         count,
                         (int)(parsed.GetValue(basePort) ?? 7600),
-                        CallersOf(parsed.GetRequiredValue(callers)),
+                        ParseCallerCounts(parsed.GetRequiredValue(callers)),
                         parsed.GetValue(seconds) ?? TimeSpan.FromSeconds(4),
                         parsed.GetValue(warmUp) ?? TimeSpan.FromSeconds(2),
                         (int)(parsed.GetValue(keys) ?? 1000),
@@ -61,28 +61,28 @@ internal static class BenchCommand
                 );
             }
         );
-        return verb;
+        return command;
     }
 
     private static async Task<int> RunAsync(RingBenchOptions options, bool json)
     {
-        using var stop = new StopSignals();
+        using var stop = new ShutdownSignals();
         using var progress = new ProgressLine();
-        RingFigures figures;
+        RingBenchResult result;
         await using (var bench = new RingBench(options))
         {
             try
             {
-                figures = await bench.RunAsync(progress.Show, stop.Token);
+                result = await bench.RunAsync(progress.Show, stop.Token);
             }
             catch (Exception failure)
                 when (stop.Token.IsCancellationRequested
                     && (failure is OperationCanceledException or RpcException or CommandException)
                 )
             {
-                return CommandException.Failed;
+                return CommandException.FailureExitCode;
             }
-            catch (ChildFailedException failure) when (failure.End.HasToldWhy)
+            catch (ChildFailedException failure) when (failure.Exit.HasReportedError)
             {
                 return failure.ExitCode;
             }
@@ -96,12 +96,12 @@ internal static class BenchCommand
         if (json)
         {
             Console.Out.WriteLine(
-                JsonText.Of(
+                JsonText.Serialize(
                     new
                     {
-                        finds = figures.Finds.Select(Fields),
-                        saves = figures.Puts.Select(Fields),
-                        healSeconds = figures.Kills.Select(kill => Math.Round(kill.TotalSeconds, 3)),
+                        finds = result.Finds.Select(ToJsonObject),
+                        saves = result.Puts.Select(ToJsonObject),
+                        healSeconds = result.RecoveryTimes.Select(kill => Math.Round(kill.TotalSeconds, 3)),
                     }
                 )
             );
@@ -109,51 +109,51 @@ internal static class BenchCommand
         }
 
         var table = new TextTable("callers", "find/s", "p50 ms", "p99 ms", "save/s", "p50 ms ", "p99 ms ");
-        foreach (var ((number, find), (_, put)) in figures.Finds.Zip(figures.Puts))
+        foreach (var ((number, find), (_, put)) in result.Finds.Zip(result.Puts))
         {
-            table.Add(
+            table.AddRow(
                 $"{number}",
-                $"{find.PerSecond:F0}",
+                $"{find.CallsPerSecond:F0}",
                 $"{find.P50Ms:F2}",
                 $"{find.P99Ms:F2}",
-                $"{put.PerSecond:F0}",
+                $"{put.CallsPerSecond:F0}",
                 $"{put.P50Ms:F2}",
                 $"{put.P99Ms:F2}"
             );
         }
 
         table.Write();
-        foreach (var kill in figures.Kills)
+        foreach (var kill in result.RecoveryTimes)
         {
             Console.Out.WriteLine(
-                $"A node was killed: after {kill.TotalSeconds:F2} s all {options.Keys} keys had been found again."
+                $"A node was killed: after {kill.TotalSeconds:F2} s all {options.KeyCount} keys had been found again."
             );
         }
 
         return 0;
     }
 
-    private static object Fields((int Callers, CallRates Rates) run) =>
+    private static object ToJsonObject((int Callers, CallStatistics Rates) run) =>
         new
         {
             callers = run.Callers,
-            perSecond = Math.Round(run.Rates.PerSecond),
+            perSecond = Math.Round(run.Rates.CallsPerSecond),
             p50Ms = Math.Round(run.Rates.P50Ms, 3),
             p99Ms = Math.Round(run.Rates.P99Ms, 3),
         };
 
-    private static List<int> CallersOf(string text)
+    private static List<int> ParseCallerCounts(string text)
     {
         var callers = new List<int>();
-        foreach (var word in text.Split(','))
+        foreach (var part in text.Split(','))
         {
             callers.Add(
-                int.TryParse(word, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
+                int.TryParse(part, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
                 && number is >= 1 and <= 4096
                     ? number
                     : throw new CommandException(
                         $"--callers must be numbers from 1 to 4096 with commas between, not '{text}'.",
-                        CommandException.Usage
+                        CommandException.UsageExitCode
                     )
             );
         }

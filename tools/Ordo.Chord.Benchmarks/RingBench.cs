@@ -10,70 +10,70 @@ namespace Ordo.Chord.Benchmarks;
 /// <summary>What was measured on a ring of processes.</summary>
 /// <param name="Finds">For each number of callers over one connection, the rates of <c>find</c>.</param>
 /// <param name="Puts">The same of saving new keys, acknowledged by all holders.</param>
-/// <param name="Kills">
+/// <param name="RecoveryTimes">
 /// For each node that was killed: how long until every key of the bench was found again through the asked node.
 /// </param>
-internal sealed record RingFigures(
-    IReadOnlyList<(int Callers, CallRates Rates)> Finds,
-    IReadOnlyList<(int Callers, CallRates Rates)> Puts,
-    IReadOnlyList<TimeSpan> Kills
+internal sealed record RingBenchResult(
+    IReadOnlyList<(int Callers, CallStatistics Rates)> Finds,
+    IReadOnlyList<(int Callers, CallStatistics Rates)> Puts,
+    IReadOnlyList<TimeSpan> RecoveryTimes
 );
 
 /// <summary>A ring of processes on this machine, and one client with one connection to its first node.</summary>
 internal sealed class RingBench(RingBenchOptions options) : IAsyncDisposable
 {
     private const string Address = "127.0.0.1";
-    private const int SavesUnderWay = 64;
+    private const int MaxConcurrentSaves = 64;
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(6);
-    private static readonly TimeSpan HealLimit = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan RecoveryTimeout = TimeSpan.FromSeconds(30);
 
     private readonly List<ChildProcess> _nodes = [];
 
     /// <summary>Starts the ring, measures, and ends it.</summary>
-    public async Task<RingFigures> RunAsync(Action<string> progress, CancellationToken stop)
+    public async Task<RingBenchResult> RunAsync(Action<string> progress, CancellationToken stop)
     {
-        for (var i = 1; i <= options.Nodes; i++)
+        for (var i = 1; i <= options.NodeCount; i++)
         {
-            progress($"starting node {i} of {options.Nodes}");
+            progress($"starting node {i} of {options.NodeCount}");
             _nodes.Add(
                 ChildProcess.Start([
-                    SystemVerb.Name,
+                    SystemCommand.Name,
                     "node",
-                    AddressOf(i),
-                    .. i == 1 ? (string[])[] : ["--join", AddressOf(1)],
+                    GetNodeAddress(i),
+                    .. i == 1 ? (string[])[] : ["--join", GetNodeAddress(1)],
                 ])
             );
-            await _nodes[^1].FirstLine.WaitAsync(stop);
+            await _nodes[^1].FirstOutputLine.WaitAsync(stop);
         }
 
-        _ = HostAndPort.TryParse(AddressOf(1), out var first);
-        using var classic = new ClassicPeer(first!, CallTimeout);
-        progress($"saving {options.Keys} keys");
+        _ = HostAndPort.TryParse(GetNodeAddress(1), out var first);
+        using var client = new ClassicClient(first!, CallTimeout);
+        progress($"saving {options.KeyCount} keys");
         await Parallel.ForEachAsync(
-            Enumerable.Range(0, options.Keys),
-            new ParallelOptions { MaxDegreeOfParallelism = SavesUnderWay, CancellationToken = stop },
-            async (i, token) => await classic.SaveAsync(KeyOf(i), $"text {i}", token)
+            Enumerable.Range(0, options.KeyCount),
+            new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrentSaves, CancellationToken = stop },
+            async (i, token) => await client.SaveAsync(GetKeyName(i), $"text {i}", token)
         );
-        var finds = new List<(int, CallRates)>();
-        var puts = new List<(int, CallRates)>();
-        foreach (var callers in options.Callers)
+        var finds = new List<(int, CallStatistics)>();
+        var puts = new List<(int, CallStatistics)>();
+        foreach (var callers in options.CallerCounts)
         {
             progress($"find with {callers} callers");
-            await FindForAsync(classic, callers, options.WarmUp, stop);
-            finds.Add((callers, await FindForAsync(classic, callers, options.Time, stop)));
+            await MeasureFindsAsync(client, callers, options.WarmUpDuration, stop);
+            finds.Add((callers, await MeasureFindsAsync(client, callers, options.Duration, stop)));
             progress($"save with {callers} callers");
             var run = $"{callers}-{Stopwatch.GetTimestamp()}";
             puts.Add(
                 (
                     callers,
-                    await CallLoad.RunAsync(callers, options.Time, number =>
-                        classic.SaveAsync($"{run}-{number}", "a text", stop)
+                    await LoadGenerator.RunAsync(callers, options.Duration, number =>
+                        client.SaveAsync($"{run}-{number}", "a text", stop)
                     )
                 )
             );
         }
 
-        return new RingFigures(finds, puts, await KillAsync(classic, progress, stop));
+        return new RingBenchResult(finds, puts, await MeasureRecoveryAsync(client, progress, stop));
     }
 
     /// <inheritdoc/>
@@ -83,11 +83,15 @@ internal sealed class RingBench(RingBenchOptions options) : IAsyncDisposable
         _nodes.ForEach(node => node.Dispose());
     }
 
-    private async Task<CallRates> FindForAsync(ClassicPeer peer, int callers, TimeSpan time, CancellationToken stop) =>
-        await CallLoad.RunAsync(callers, time, async number =>
+    private async Task<CallStatistics> MeasureFindsAsync(
+        ClassicClient client,
+        int callers,
+        TimeSpan duration,
+        CancellationToken stop
+    ) => await LoadGenerator.RunAsync(callers, duration, async number =>
         {
-            var key = KeyOf((int)(number % options.Keys));
-            if (!(await peer.FindAsync(key, stop)).State)
+            var key = GetKeyName((int)(number % options.KeyCount));
+            if (!(await client.FindAsync(key, stop)).State)
             {
                 throw new CommandException($"the key '{key}' was saved and is not found: the ring lost it.");
             }
@@ -96,56 +100,56 @@ internal sealed class RingBench(RingBenchOptions options) : IAsyncDisposable
     /// <summary>
     /// Kills nodes one after the other, the asked one never, and waits each time until every key is found.
     /// </summary>
-    private async Task<IReadOnlyList<TimeSpan>> KillAsync(
-        ClassicPeer peer,
+    private async Task<IReadOnlyList<TimeSpan>> MeasureRecoveryAsync(
+        ClassicClient client,
         Action<string> progress,
         CancellationToken stop
     )
     {
-        var kills = new List<TimeSpan>();
-        while (kills.Count < options.Kills)
+        var recoveryTimes = new List<TimeSpan>();
+        while (recoveryTimes.Count < options.KillCount)
         {
             var victim = _nodes[^1];
             progress($"killing process {victim.Id}");
             _nodes.RemoveAt(_nodes.Count - 1);
-            var watch = Stopwatch.StartNew();
+            var stopwatch = Stopwatch.StartNew();
             await victim.KillAsync();
             victim.Dispose();
-            var missing = new Queue<int>(Enumerable.Range(0, options.Keys));
+            var missing = new Queue<int>(Enumerable.Range(0, options.KeyCount));
             while (missing.TryPeek(out var key))
             {
-                if (watch.Elapsed > HealLimit)
+                if (stopwatch.Elapsed > RecoveryTimeout)
                 {
                     throw new CommandException(
-                        $"{missing.Count} keys are not found {HealLimit.TotalSeconds} s after a node was killed."
+                        $"{missing.Count} keys are not found {RecoveryTimeout.TotalSeconds} s after a node was killed."
                     );
                 }
 
-                if (await IsFoundAsync(peer, KeyOf(key), stop))
+                if (await IsFoundAsync(client, GetKeyName(key), stop))
                 {
                     missing.Dequeue();
                 }
             }
 
-            kills.Add(watch.Elapsed);
-            await WaitUntilWholeAsync(stop);
+            recoveryTimes.Add(stopwatch.Elapsed);
+            await WaitUntilFullyReplicatedAsync(stop);
         }
 
-        return kills;
+        return recoveryTimes;
     }
 
     /// <summary>
     /// Waits until the copies stand on as many nodes as they should: until then a further kill is one too many.
     /// </summary>
-    private async Task WaitUntilWholeAsync(CancellationToken stop)
+    private async Task WaitUntilFullyReplicatedAsync(CancellationToken stop)
     {
-        _ = HostAndPort.TryParse(AddressOf(1), out var first);
-        using var walk = new RingWalk(first!);
-        var copies = Math.Min(options.Replicas, _nodes.Count);
-        var watch = Stopwatch.StartNew();
-        while (watch.Elapsed < HealLimit)
+        _ = HostAndPort.TryParse(GetNodeAddress(1), out var first);
+        using var crawler = new RingCrawler(first!);
+        var copies = Math.Min(options.ReplicationFactor, _nodes.Count);
+        var stopwatch = Stopwatch.StartNew();
+        while (stopwatch.Elapsed < RecoveryTimeout)
         {
-            var ring = await walk.WalkAsync(stop);
+            var ring = await crawler.CrawlAsync(stop);
             if (
                 ring.Nodes.Count == _nodes.Count
                 && ring.Nodes.Sum(node => node.Keys) is { } keys
@@ -159,15 +163,15 @@ internal sealed class RingBench(RingBenchOptions options) : IAsyncDisposable
         }
 
         throw new CommandException(
-            $"the keys are not on {copies} nodes each {HealLimit.TotalSeconds} s after a node was killed."
+            $"the keys are not on {copies} nodes each {RecoveryTimeout.TotalSeconds} s after a node was killed."
         );
     }
 
-    private static async Task<bool> IsFoundAsync(ClassicPeer peer, string key, CancellationToken stop)
+    private static async Task<bool> IsFoundAsync(ClassicClient client, string key, CancellationToken stop)
     {
         try
         {
-            return (await peer.FindAsync(key, stop)).State;
+            return (await client.FindAsync(key, stop)).State;
         }
         catch (RpcException)
         {
@@ -176,8 +180,8 @@ internal sealed class RingBench(RingBenchOptions options) : IAsyncDisposable
         }
     }
 
-    private static string KeyOf(int number) => $"key {number}";
+    private static string GetKeyName(int number) => $"key {number}";
 
-    private string AddressOf(int node) =>
+    private string GetNodeAddress(int node) =>
         string.Create(CultureInfo.InvariantCulture, $"{Address}:{options.BasePort + (10 * node)}");
 }

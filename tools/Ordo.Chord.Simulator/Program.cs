@@ -4,10 +4,10 @@ return args switch
 {
     ["simulate", "experiments", .. var rest] => Ordo.Chord.Simulator.Experiments.ExperimentsCommand.Run(rest),
     ["simulate", .. var rest] => SimulateCommand.Run(rest, Console.Out),
-    _ => Usage(),
+    _ => PrintUsage(),
 };
 
-static int Usage()
+static int PrintUsage()
 {
     Console.Error.WriteLine("Ordo.Chord.Simulator: expected `simulate`; README.md says more.");
     return 2;

@@ -10,12 +10,12 @@ namespace Ordo.Classics.Simulator;
 /// </summary>
 internal sealed class FilesScenario
 {
-    public const string SameSequence = "All servers commit the same sequence";
-    public const string NothingLost = "No acknowledged change is lost";
-    public const string NothingTwice = "No change is applied twice";
-    public const string NoQuorumIsFinal = "A command that got NO QUORUM never commits";
-    public const string OneLeaderPerEpoch = "At most one leader commits in an epoch";
-    public const string Progress = "Progress";
+    public const string TotalOrderInvariant = "All servers commit the same sequence";
+    public const string DurabilityInvariant = "No acknowledged change is lost";
+    public const string NoDuplicatesInvariant = "No change is applied twice";
+    public const string RejectedNeverCommitsInvariant = "A command that got NO QUORUM never commits";
+    public const string OneLeaderPerEpochInvariant = "At most one leader commits in an epoch";
+    public const string ProgressInvariant = "Progress";
 
     private const string FileName = "log";
 
@@ -25,34 +25,34 @@ internal sealed class FilesScenario
 
     private readonly SeededRandom _random;
     private readonly int[] _servers;
-    private readonly World<Message> _world;
+    private readonly SimulatedCluster<Message> _cluster;
 
     /// <summary>The longest sequence that any server has committed.</summary>
-    private readonly List<Transaction> _sequence = [];
-    private readonly HashSet<FileCommand> _committed = [];
-    private readonly HashSet<FileCommand> _rejected = [];
-    private readonly Dictionary<long, int> _leaderOfEpoch = [];
+    private readonly List<Transaction> _committedLog = [];
+    private readonly HashSet<FileCommand> _committedCommands = [];
+    private readonly HashSet<FileCommand> _rejectedCommands = [];
+    private readonly Dictionary<long, int> _leaderByEpoch = [];
     private readonly Dictionary<int, int> _appliedCounts = [];
 
     /// <summary>The servers whose disks hold a history that they adopted from a leader.</summary>
-    private readonly HashSet<int> _caughtUp = [];
-    private int _wordCount;
+    private readonly HashSet<int> _caughtUpServers = [];
+    private int _appendCount;
 
     private FilesScenario(ulong seed, TextWriter? trace, NodeFactory createNode)
     {
         _random = new SeededRandom(seed);
-        _servers = [.. Enumerable.Range(0, _random.Chance(0.6) ? 3 : (int)_random.Between(4, 5))];
-        var replayWindowBytes = (int)_random.Between(200, 3000);
-        _world = new World<Message>(_random, _servers, CreateNode, ChannelKind.Fifo, trace)
+        _servers = [.. Enumerable.Range(0, _random.NextBool(0.6) ? 3 : (int)_random.NextInRange(4, 5))];
+        var replayWindowBytes = (int)_random.NextInRange(200, 3000);
+        _cluster = new SimulatedCluster<Message>(_random, _servers, CreateNode, ChannelKind.Fifo, trace)
         {
-            OnStep = Observe,
-            MayLoseDisk = TryLoseDisk,
+            OnStep = ObserveStep,
+            CanLoseDisk = TryLoseDisk,
         };
 
         INode<Message> CreateNode(int server, IReadOnlyList<byte[]> records)
         {
-            var firstId = _random.Between(1, long.MaxValue / 2);
-            var token = _random.Between(1, long.MaxValue / 2);
+            var firstId = _random.NextInRange(1, long.MaxValue / 2);
+            var token = _random.NextInRange(1, long.MaxValue / 2);
             return createNode(new(server, _servers, firstId, token) { ReplayWindowBytes = replayWindowBytes }, records);
         }
     }
@@ -82,38 +82,41 @@ internal sealed class FilesScenario
 
     private void Run()
     {
-        _world.After(TimeSpan.Zero, SendRandomRequests);
-        _world.RunWithFaults(FaultDuration);
-        _world.RunWithoutFaults(RecoveryDuration);
+        _cluster.ScheduleAfter(TimeSpan.Zero, SendRandomRequests);
+        _cluster.RunWithFaults(FaultDuration);
+        _cluster.RunWithoutFaults(RecoveryDuration);
 
         var create = new FileCommand("create", FileName, "");
         RequestFromEveryServer(() => create, "a create", response => response.Contains($"FILE '{FileName}'"));
-        RequestFromEveryServer(NextAppend, "an append", response => response.Contains("WROTE"));
+        RequestFromEveryServer(CreateNextAppend, "an append", response => response.Contains("WROTE"));
 
-        var words = _sequence
+        var lines = _committedLog
             .Select(transaction => transaction.Command)
             .SkipWhile(command => command != create)
             .Where(command => command != create)
             .Select(command => $"{command.Text}\n");
-        var contents = $"SERVER: READING FILE '{FileName}':\n{string.Concat(words)}";
+        var contents = $"SERVER: READING FILE '{FileName}':\n{string.Concat(lines)}";
         RequestFromEveryServer(() => new FileCommand("read", FileName, ""), "a read", response => response == contents);
     }
 
     private void SendRandomRequests()
     {
-        var server = _servers[_random.Below(_servers.Length)];
-        var burstLength = _random.Chance(0.2) ? 3 : 1;
+        var server = _servers[_random.Next(_servers.Length)];
+        var burstLength = _random.NextBool(0.2) ? 3 : 1;
         for (var count = 0; count < burstLength; count++)
         {
-            var command = _random.Chance(_sequence.Count == 0 ? 0.5 : 0.02)
+            var command = _random.NextBool(_committedLog.Count == 0 ? 0.5 : 0.02)
                 ? new FileCommand("create", FileName, "")
-                : NextAppend();
-            Request(server, command, _ => { });
+                : CreateNextAppend();
+            SendRequest(server, command, _ => { });
         }
 
-        if (_world.Now < default(Instant) + FaultDuration)
+        if (_cluster.Now < default(Instant) + FaultDuration)
         {
-            _world.After(_random.Between(TimeSpan.Zero, TimeSpan.FromMilliseconds(400)), SendRandomRequests);
+            _cluster.ScheduleAfter(
+                _random.NextInRange(TimeSpan.Zero, TimeSpan.FromMilliseconds(400)),
+                SendRandomRequests
+            );
         }
     }
 
@@ -123,21 +126,23 @@ internal sealed class FilesScenario
         var responses = new Dictionary<int, string>();
         foreach (var server in _servers)
         {
-            Request(server, command(), response => responses[server] = response);
+            SendRequest(server, command(), response => responses[server] = response);
         }
 
-        _world.RunWithoutFaults(FinalRequestDuration);
+        _cluster.RunWithoutFaults(FinalRequestDuration);
         foreach (var server in _servers)
         {
             var response = responses.GetValueOrDefault(server, "nothing");
-            Check(isExpected(response), Progress, () => $"Server {server} answered {description} with: {response}");
+            Check(isExpected(response), ProgressInvariant, () =>
+                $"Server {server} answered {description} with: {response}"
+            );
         }
     }
 
-    private FileCommand NextAppend() => new("append", FileName, $"word{++_wordCount}");
+    private FileCommand CreateNextAppend() => new("append", FileName, $"word{++_appendCount}");
 
-    private void Request(int server, FileCommand command, Action<string> onResponse) =>
-        _world.Request(server, new ClientRequest(command), message =>
+    private void SendRequest(int server, FileCommand command, Action<string> onResponse) =>
+        _cluster.SendRequest(server, new ClientRequest(command), message =>
         {
             var response = ((ClientResponse)message).Text;
             if (command.Operation == "append")
@@ -156,43 +161,47 @@ internal sealed class FilesScenario
     {
         if (response.Contains("NO QUORUM"))
         {
-            _rejected.Add(command);
-            Check(!_committed.Contains(command), NoQuorumIsFinal, () => $"'{command}' was already committed.");
+            _rejectedCommands.Add(command);
+            Check(!_committedCommands.Contains(command), RejectedNeverCommitsInvariant, () =>
+                $"'{command}' was already committed."
+            );
         }
         else if (!response.Contains("OUTCOME UNKNOWN"))
         {
-            Check(_committed.Contains(command), NothingLost, () => $"No server has committed '{command}'.");
+            Check(_committedCommands.Contains(command), DurabilityInvariant, () =>
+                $"No server has committed '{command}'."
+            );
         }
     }
 
     private bool TryLoseDisk(int server)
     {
-        var keepsQuorum = _caughtUp.Count(other => other != server) > _servers.Length / 2;
+        var keepsQuorum = _caughtUpServers.Count(other => other != server) > _servers.Length / 2;
         if (keepsQuorum)
         {
-            _caughtUp.Remove(server);
+            _caughtUpServers.Remove(server);
         }
 
         return keepsQuorum;
     }
 
-    private void Observe(int server, Effects<Message> effects)
+    private void ObserveStep(int server, Effects<Message> effects)
     {
         foreach (var (_, message) in effects.Messages)
         {
             switch (message)
             {
-                case NewLeaderAcknowledge:
-                    _caughtUp.Add(server);
+                case NewLeaderAck:
+                    _caughtUpServers.Add(server);
                     break;
                 case NewLeader proposal:
                     CheckLeader(server, proposal.Epoch);
                     break;
                 case NewLeaderCommit commit:
-                    _caughtUp.Add(server);
+                    _caughtUpServers.Add(server);
                     CheckLeader(server, commit.Epoch);
                     break;
-                case Applied applied:
+                case TransactionsApplied applied:
                     CheckApplied(server, applied);
                     break;
             }
@@ -205,38 +214,44 @@ internal sealed class FilesScenario
     /// </summary>
     private void CheckLeader(int server, long epoch)
     {
-        _leaderOfEpoch.TryAdd(epoch, server);
-        var first = _leaderOfEpoch[epoch];
-        Check(first == server, OneLeaderPerEpoch, () => $"Servers {first} and {server} both lead epoch {epoch}.");
+        _leaderByEpoch.TryAdd(epoch, server);
+        var first = _leaderByEpoch[epoch];
+        Check(first == server, OneLeaderPerEpochInvariant, () =>
+            $"Servers {first} and {server} both lead epoch {epoch}."
+        );
     }
 
-    private void CheckApplied(int server, Applied applied)
+    private void CheckApplied(int server, TransactionsApplied applied)
     {
-        var index = applied.IsWholeHistory ? 0 : _appliedCounts[server];
+        var index = applied.IsFullHistory ? 0 : _appliedCounts[server];
         foreach (var transaction in applied.Transactions)
         {
-            if (index == _sequence.Count)
+            if (index == _committedLog.Count)
             {
-                Extend(transaction);
+                RecordCommit(transaction);
             }
 
-            var expected = _sequence[index++];
-            Check(expected.Zxid == transaction.Zxid && expected.Command == transaction.Command, SameSequence, () =>
-                $"Server {server} committed '{transaction}' where another one committed '{expected}'."
+            var expected = _committedLog[index++];
+            Check(
+                expected.Zxid == transaction.Zxid && expected.Command == transaction.Command,
+                TotalOrderInvariant,
+                () => $"Server {server} committed '{transaction}' where another one committed '{expected}'."
             );
         }
 
         _appliedCounts[server] = index;
     }
 
-    private void Extend(Transaction transaction)
+    private void RecordCommit(Transaction transaction)
     {
         var command = transaction.Command;
-        _sequence.Add(transaction);
+        _committedLog.Add(transaction);
         if (command.Operation == "append")
         {
-            Check(_committed.Add(command), NothingTwice, () => $"'{command}' was committed again.");
-            Check(!_rejected.Contains(command), NoQuorumIsFinal, () => $"'{command}' was committed later.");
+            Check(_committedCommands.Add(command), NoDuplicatesInvariant, () => $"'{command}' was committed again.");
+            Check(!_rejectedCommands.Contains(command), RejectedNeverCommitsInvariant, () =>
+                $"'{command}' was committed later."
+            );
         }
     }
 }

@@ -20,10 +20,10 @@ internal sealed class PrimaryScenario
     private static readonly TimeSpan RequestDuration = TimeSpan.FromSeconds(1);
 
     private readonly SeededRandom _random;
-    private readonly Protocol _protocol;
+    private readonly OrderingProtocol _protocol;
     private readonly int[] _servers;
-    private readonly World<Message> _world;
-    private readonly PrimaryCheckers _checkers;
+    private readonly SimulatedCluster<Message> _cluster;
+    private readonly PrimaryInvariantChecker _checker;
 
     /// <param name="seed">Determines the size of the cluster, the workload and the faults.</param>
     /// <param name="protocol">The protocol under test.</param>
@@ -31,75 +31,75 @@ internal sealed class PrimaryScenario
     /// <param name="injectBug">Creates each node instead, so that a test can show what the checkers catch.</param>
     public PrimaryScenario(
         ulong seed,
-        Protocol protocol,
+        OrderingProtocol protocol,
         TextWriter? trace = null,
         Func<NodeSettings, ServerState?, INode<Message>>? injectBug = null
     )
     {
         _random = new SeededRandom(seed);
         _protocol = protocol;
-        _servers = [.. Enumerable.Range(1, ClusterSizes[_random.Below(ClusterSizes.Length)])];
-        _checkers = new PrimaryCheckers(protocol, _servers.Length);
+        _servers = [.. Enumerable.Range(1, ClusterSizes[_random.Next(ClusterSizes.Length)])];
+        _checker = new PrimaryInvariantChecker(protocol, _servers.Length);
 
         // Multicast makes progress only on FIFO channels. The primary protocol does not depend on them.
-        var isFifo = protocol == Protocol.Multicast || _random.Chance(0.5);
+        var isFifo = protocol == OrderingProtocol.Multicast || _random.NextBool(0.5);
         var channelKind = isFifo ? ChannelKind.Fifo : ChannelKind.Unordered;
-        _world = new World<Message>(_random, _servers, CreateNode, channelKind, trace)
+        _cluster = new SimulatedCluster<Message>(_random, _servers, CreateNode, channelKind, trace)
         {
-            OnStep = _checkers.OnStep,
-            MayLoseDisk = _checkers.TryLoseDisk,
+            OnStep = _checker.OnStep,
+            CanLoseDisk = _checker.TryLoseDisk,
         };
 
         INode<Message> CreateNode(int number, IReadOnlyList<byte[]> records)
         {
-            var incarnation = _random.Between(0, 1L << 40);
+            var incarnation = _random.NextInRange(0, 1L << 40);
             var settings = new NodeSettings(number, _servers.Length, NodeSettings.DefaultFailureTimeout, incarnation);
             var state = ServerState.Decode(records);
-            _checkers.OnStart(number);
-            return injectBug?.Invoke(settings, state) ?? Nodes.Create(protocol, settings, state);
+            _checker.OnStart(number);
+            return injectBug?.Invoke(settings, state) ?? NodeFactory.Create(protocol, settings, state);
         }
     }
 
     public static void RunPrimary(ulong seed, TextWriter? trace) =>
-        new PrimaryScenario(seed, Protocol.Primary, trace).Run();
+        new PrimaryScenario(seed, OrderingProtocol.Primary, trace).Run();
 
     public static void RunMulticast(ulong seed, TextWriter? trace) =>
-        new PrimaryScenario(seed, Protocol.Multicast, trace).Run();
+        new PrimaryScenario(seed, OrderingProtocol.Multicast, trace).Run();
 
     public void Run()
     {
-        for (var at = TimeSpan.Zero; at < FaultDuration; at += Milliseconds(0, 400))
+        for (var offset = TimeSpan.Zero; offset < FaultDuration; offset += RandomMilliseconds(0, 400))
         {
             // Requests come in bursts, so that broadcasts overlap with each other and with faults.
-            for (var count = _random.Between(1, 4); count > 0; count--)
+            for (var count = _random.NextInRange(1, 4); count > 0; count--)
             {
-                var server = _servers[_random.Below(_servers.Length)];
-                _world.After(at + Milliseconds(0, 8), () => Request(server, []));
+                var server = _servers[_random.Next(_servers.Length)];
+                _cluster.ScheduleAfter(offset + RandomMilliseconds(0, 8), () => SendRequest(server, []));
             }
         }
 
-        if (_servers.Length > 1 && _random.Chance(ForgeryProbability))
+        if (_servers.Length > 1 && _random.NextBool(ForgeryProbability))
         {
             for (var count = 0; count < ForgeriesPerRun; count++)
             {
-                _world.After(_random.Between(TimeSpan.Zero, FaultDuration), ForgeMessage);
+                _cluster.ScheduleAfter(_random.NextInRange(TimeSpan.Zero, FaultDuration), ForgeMessage);
             }
         }
 
-        _world.RunWithFaults(FaultDuration);
-        _world.RunWithoutFaults(RecoveryDuration);
+        _cluster.RunWithFaults(FaultDuration);
+        _cluster.RunWithoutFaults(RecoveryDuration);
         var ids = RequestFromAll(requestsPerServer: 1);
-        _checkers.CheckProgress(answered: ids.Count, expected: _servers.Length);
-        _checkers.CheckFinalValues();
+        _checker.CheckProgress(responseCount: ids.Count, expectedCount: _servers.Length);
+        _checker.CheckFinalValues();
     }
 
     /// <summary>Sends all requests at once to a new cluster. It returns the IDs and the number of requests.</summary>
     public (IReadOnlyList<long> Ids, int Requests) RunWithoutFaults(int requestsPerServer)
     {
-        _world.RunWithoutFaults(TimeSpan.Zero);
+        _cluster.RunWithoutFaults(TimeSpan.Zero);
         var ids = RequestFromAll(requestsPerServer);
-        _world.RunWithoutFaults(RecoveryDuration);
-        _checkers.CheckFinalValues();
+        _cluster.RunWithoutFaults(RecoveryDuration);
+        _checker.CheckFinalValues();
         return (ids, requestsPerServer * _servers.Length);
     }
 
@@ -108,21 +108,21 @@ internal sealed class PrimaryScenario
         List<long> ids = [];
         foreach (var server in _servers.SelectMany(server => Enumerable.Repeat(server, requestsPerServer)))
         {
-            Request(server, ids);
+            SendRequest(server, ids);
         }
 
-        _world.RunWithoutFaults(RequestDuration);
+        _cluster.RunWithoutFaults(RequestDuration);
         return ids;
     }
 
-    private void Request(int server, List<long> ids)
+    private void SendRequest(int server, List<long> ids)
     {
-        var highestIdBefore = _checkers.HighestId;
-        _world.Request(server, new GetId(), response =>
+        var highestIdBefore = _checker.HighestId;
+        _cluster.SendRequest(server, new GetIdRequest(), response =>
         {
-            if (response is IdIssued issued)
+            if (response is IdIssuedResponse issued)
             {
-                _checkers.OnIdReceived(issued.Id, highestIdBefore);
+                _checker.OnIdReceived(issued.Id, highestIdBefore);
                 ids.Add(issued.Id);
             }
         });
@@ -131,20 +131,20 @@ internal sealed class PrimaryScenario
     /// <summary>Forges a message that raises numbers. Forged commits and acknowledgments are not tolerated.</summary>
     private void ForgeMessage()
     {
-        var number = _random.Chance(0.3) ? JumpLimiter.MaxNumber : _checkers.HighestId + JumpLimiter.MaxJump;
-        var (view, id) = _random.Chance(0.3) ? (number, 0L) : (_checkers.HighestView + 1, number);
+        var number = _random.NextBool(0.3) ? NumberJumpFilter.MaxNumber : _checker.HighestId + NumberJumpFilter.MaxJump;
+        var (view, id) = _random.NextBool(0.3) ? (number, 0L) : (_checker.HighestView + 1, number);
         var sender = (int)((view - 1) % _servers.Length) + 1;
         var receivers = _servers.Where(server => server != sender).ToList();
         Message message = _protocol switch
         {
-            Protocol.Multicast => new Join(new Epoch(view, id), IsResponse: false),
+            OrderingProtocol.Multicast => new JoinEpochMessage(new Epoch(view, id), IsResponse: false),
             _ when id == 0 => new Prepare(view),
-            _ => new UpdateId(view, id, sender, Requests: [], IsCommitted: false),
+            _ => new UpdateId(view, id, sender, RequestIds: [], IsCommitted: false),
         };
 
-        _world.Forge(sender, receivers[_random.Below(receivers.Count)], message);
+        _cluster.SendForgedMessage(sender, receivers[_random.Next(receivers.Count)], message);
     }
 
-    private TimeSpan Milliseconds(double min, double max) =>
-        _random.Between(TimeSpan.FromMilliseconds(min), TimeSpan.FromMilliseconds(max));
+    private TimeSpan RandomMilliseconds(double min, double max) =>
+        _random.NextInRange(TimeSpan.FromMilliseconds(min), TimeSpan.FromMilliseconds(max));
 }

@@ -7,14 +7,14 @@ system.AcceptOnlyFromAmong([.. Scenario.All.Select(scenario => scenario.Name)]);
 var seeds = new Option<ushort>("--seeds") { Description = "How many seeds to run.", DefaultValueFactory = _ => 1000 };
 var seed = new Option<uint?>("--seed") { Description = "The first seed. Without --seeds, it runs alone with a trace." };
 var simulate = new Command("simulate", "Runs a system through random faults.") { system, seeds, seed };
-simulate.SetAction(parsed =>
+simulate.SetAction(parseResult =>
 {
-    var scenario = Scenario.All.Single(each => each.Name == parsed.GetValue(system));
-    var isTraced = parsed.GetValue(seed) is not null && parsed.GetResult(seeds) is null or { Implicit: true };
+    var scenario = Scenario.All.Single(candidate => candidate.Name == parseResult.GetValue(system));
+    var isTraced = parseResult.GetValue(seed) is not null && parseResult.GetResult(seeds) is null or { Implicit: true };
     return Run(
         scenario,
-        parsed.GetValue(seed) ?? 1,
-        isTraced ? 1 : parsed.GetValue(seeds),
+        parseResult.GetValue(seed) ?? 1,
+        isTraced ? 1 : parseResult.GetValue(seeds),
         isTraced ? Console.Out : null
     );
 });
@@ -22,13 +22,13 @@ return await new RootCommand { simulate }
     .Parse(args)
     .InvokeAsync();
 
-static int Run(Scenario scenario, long first, int count, TextWriter? trace)
+static int Run(Scenario scenario, long firstSeed, int count, TextWriter? trace)
 {
     var failures = new ConcurrentDictionary<long, string>();
-    var finished = 0;
+    var completedCount = 0;
     Parallel.For(
-        first,
-        first + count,
+        firstSeed,
+        firstSeed + count,
         new ParallelOptions { MaxDegreeOfParallelism = Environment.ProcessorCount },
         seed =>
         {
@@ -41,9 +41,9 @@ static int Run(Scenario scenario, long first, int count, TextWriter? trace)
                 failures[seed] = error is InvariantViolationException ? error.Message : error.ToString();
             }
 
-            if (Interlocked.Increment(ref finished) is var done && done % 1000 == 0)
+            if (Interlocked.Increment(ref completedCount) is var completed && completed % 1000 == 0)
             {
-                Console.Error.WriteLine($"{done} of {count} seeds");
+                Console.Error.WriteLine($"{completed} of {count} seeds");
             }
         }
     );

@@ -11,15 +11,15 @@ namespace Ordo.Classics.Simulator;
 /// </remarks>
 internal sealed class SequencerScenario
 {
-    public const int Sequencer = 0;
+    public const int SequencerNodeNumber = 0;
 
-    public const string UniqueIds = "No ID is issued twice";
-    public const string DeliveryOrder = "Servers deliver in order";
-    public const string Durability = "No acknowledged delivery is lost";
-    public const string DeliveryBeforeResponse = "Live servers deliver before the response";
-    public const string Progress = "Progress";
+    public const string UniqueIdsInvariant = "No ID is issued twice";
+    public const string DeliveryOrderInvariant = "Servers deliver in order";
+    public const string DurabilityInvariant = "No acknowledged delivery is lost";
+    public const string DeliveryBeforeResponseInvariant = "Live servers deliver before the response";
+    public const string ProgressInvariant = "Progress";
 
-    private const int MaxBurst = 2 * ServerProgress.MaxInFlight;
+    private const int MaxBurstSize = 2 * ServerProgress.MaxInFlight;
 
     private static readonly TimeSpan FaultDuration = TimeSpan.FromSeconds(20);
 
@@ -27,15 +27,15 @@ internal sealed class SequencerScenario
     private static readonly TimeSpan RecoveryDuration = 3 * ServerProgress.ResendTimeout;
 
     private readonly SeededRandom _random;
-    private readonly World<SequencerMessage> _world;
+    private readonly SimulatedCluster<SequencerMessage> _cluster;
     private readonly Func<int, INode<SequencerMessage>, INode<SequencerMessage>> _decorate;
     private readonly int[] _servers;
-    private readonly int? _foreignServer;
+    private readonly int? _legacyServer;
 
     /// <summary>The last ID that each server has acknowledged since it last lost its disk.</summary>
-    private readonly Dictionary<int, long> _delivered;
+    private readonly Dictionary<int, long> _lastDeliveredIds;
 
-    private long _lastResponse;
+    private long _lastResponseId;
     private Phase _phase = Phase.Faults;
 
     private SequencerScenario(
@@ -46,19 +46,19 @@ internal sealed class SequencerScenario
     {
         _random = new SeededRandom(seed);
         _decorate = decorate;
-        _servers = [.. Enumerable.Range(1, 1 + _random.Below(5))];
-        _foreignServer = _random.Chance(0.5) ? _servers[^1] : null;
-        _delivered = _servers.ToDictionary(server => server, _ => 0L);
-        _world = new World<SequencerMessage>(
+        _servers = [.. Enumerable.Range(1, 1 + _random.Next(5))];
+        _legacyServer = _random.NextBool(0.5) ? _servers[^1] : null;
+        _lastDeliveredIds = _servers.ToDictionary(server => server, _ => 0L);
+        _cluster = new SimulatedCluster<SequencerMessage>(
             _random,
-            [Sequencer, .. _servers],
+            [SequencerNodeNumber, .. _servers],
             CreateNode,
             ChannelKind.Unordered,
             trace
         )
         {
-            OnStep = Observe,
-            MayLoseDisk = LoseDiskIfServer,
+            OnStep = ObserveStep,
+            CanLoseDisk = TryLoseDisk,
         };
     }
 
@@ -89,27 +89,29 @@ internal sealed class SequencerScenario
     private void Run()
     {
         SendRequests();
-        _world.RunWithFaults(FaultDuration);
+        _cluster.RunWithFaults(FaultDuration);
 
         // Requests continue, because the sequencer notices an empty server only when it has something to send.
         _phase = Phase.Recovery;
-        _world.RunWithoutFaults(RecoveryDuration);
-        foreach (var (server, delivered) in _delivered)
+        _cluster.RunWithoutFaults(RecoveryDuration);
+        foreach (var (server, delivered) in _lastDeliveredIds)
         {
-            Check(delivered >= _lastResponse, Progress, () =>
-                $"Server {server} has delivered {delivered} of {_lastResponse} IDs, long after the last fault."
+            Check(delivered >= _lastResponseId, ProgressInvariant, () =>
+                $"Server {server} has delivered {delivered} of {_lastResponseId} IDs, long after the last fault."
             );
         }
 
         _phase = Phase.Healthy;
         var responses = 0;
-        for (var count = 0; count < MaxBurst; count++)
+        for (var count = 0; count < MaxBurstSize; count++)
         {
-            _world.Request(Sequencer, SequencerMessage.Request, _ => responses++);
+            _cluster.SendRequest(SequencerNodeNumber, SequencerMessage.Request, _ => responses++);
         }
 
-        _world.RunWithoutFaults(SequencerNode.AcknowledgmentTimeout / 2);
-        Check(responses == MaxBurst, Progress, () => $"Only {responses} of {MaxBurst} final requests were answered.");
+        _cluster.RunWithoutFaults(SequencerNode.AcknowledgmentTimeout / 2);
+        Check(responses == MaxBurstSize, ProgressInvariant, () =>
+            $"Only {responses} of {MaxBurstSize} final requests were answered."
+        );
     }
 
     private void SendRequests()
@@ -119,49 +121,49 @@ internal sealed class SequencerScenario
             return;
         }
 
-        var burst = _phase == Phase.Faults && _random.Chance(0.1) ? 1 + _random.Below(MaxBurst) : 1;
+        var burst = _phase == Phase.Faults && _random.NextBool(0.1) ? 1 + _random.Next(MaxBurstSize) : 1;
         for (var count = 0; count < burst; count++)
         {
-            _world.Request(Sequencer, SequencerMessage.Request, _ => { });
+            _cluster.SendRequest(SequencerNodeNumber, SequencerMessage.Request, _ => { });
         }
 
-        var maxPause = TimeSpan.FromSeconds(_phase == Phase.Faults ? 0.6 : 2);
-        _world.After(_random.Between(TimeSpan.Zero, maxPause), SendRequests);
+        var maxDelay = TimeSpan.FromSeconds(_phase == Phase.Faults ? 0.6 : 2);
+        _cluster.ScheduleAfter(_random.NextInRange(TimeSpan.Zero, maxDelay), SendRequests);
     }
 
     private INode<SequencerMessage> CreateNode(int number, IReadOnlyList<byte[]> records)
     {
-        if (number == Sequencer)
+        if (number == SequencerNodeNumber)
         {
-            var window = _random.Chance(0.2) ? 2 : ServerProgress.MaxInFlight;
+            var window = _random.NextBool(0.2) ? 2 : ServerProgress.MaxInFlight;
             return _decorate(number, new SequencerNode(_servers, records, window));
         }
 
-        if (number == _foreignServer)
+        if (number == _legacyServer)
         {
-            _delivered[number] = 0;
-            return new ForeignServer();
+            _lastDeliveredIds[number] = 0;
+            return new FakeLegacyServer();
         }
 
         var server = new ServerNode(records);
-        Check(server.Delivered >= _delivered[number], Durability, () =>
-            $"Server {number} acknowledged {_delivered[number]}, but restarted at {server.Delivered}."
+        Check(server.LastDeliveredId >= _lastDeliveredIds[number], DurabilityInvariant, () =>
+            $"Server {number} acknowledged {_lastDeliveredIds[number]}, but restarted at {server.LastDeliveredId}."
         );
         return _decorate(number, server);
     }
 
-    private bool LoseDiskIfServer(int number)
+    private bool TryLoseDisk(int number)
     {
-        if (number == Sequencer)
+        if (number == SequencerNodeNumber)
         {
             return false;
         }
 
-        _delivered[number] = 0;
+        _lastDeliveredIds[number] = 0;
         return true;
     }
 
-    private void Observe(int number, Effects<SequencerMessage> effects)
+    private void ObserveStep(int number, Effects<SequencerMessage> effects)
     {
         foreach (var (_, message) in effects.Messages)
         {
@@ -178,12 +180,12 @@ internal sealed class SequencerScenario
 
     private void ObserveResponse(long id)
     {
-        Check(id > _lastResponse, UniqueIds, () => $"ID {id} was returned after ID {_lastResponse}.");
-        _lastResponse = id;
+        Check(id > _lastResponseId, UniqueIdsInvariant, () => $"ID {id} was returned after ID {_lastResponseId}.");
+        _lastResponseId = id;
         if (_phase == Phase.Healthy)
         {
-            Check(_delivered.Values.Min() >= id, DeliveryBeforeResponse, () =>
-                $"ID {id} was returned when the servers had delivered {string.Join(", ", _delivered.Values)}."
+            Check(_lastDeliveredIds.Values.Min() >= id, DeliveryBeforeResponseInvariant, () =>
+                $"ID {id} was returned when the servers had delivered {string.Join(", ", _lastDeliveredIds.Values)}."
             );
         }
     }
@@ -191,42 +193,42 @@ internal sealed class SequencerScenario
     private void ObserveAcknowledgment(int server, long id)
     {
         // A foreign server acknowledges several IDs in one message.
-        Check(id <= _delivered[server] + 1 || server == _foreignServer, DeliveryOrder, () =>
-            $"Server {server} delivered {id} after {_delivered[server]}."
+        Check(id <= _lastDeliveredIds[server] + 1 || server == _legacyServer, DeliveryOrderInvariant, () =>
+            $"Server {server} delivered {id} after {_lastDeliveredIds[server]}."
         );
-        _delivered[server] = Math.Max(_delivered[server], id);
+        _lastDeliveredIds[server] = Math.Max(_lastDeliveredIds[server], id);
     }
 
     /// <summary>
     /// A server that mishandles reordering as the original does. It closes the connection of an early ID, and later
     /// acknowledges that ID together with the one that fills the gap. Unlike the original, it tolerates duplicates.
     /// </summary>
-    private sealed class ForeignServer : INode<SequencerMessage>
+    private sealed class FakeLegacyServer : INode<SequencerMessage>
     {
         private readonly HashSet<long> _received = [];
-        private long _delivered;
+        private long _lastDeliveredId;
 
-        public Instant NextTick => Instant.Forever;
+        public Instant NextTickAt => Instant.DistantFuture;
 
         public void Receive(Address from, SequencerMessage message, Instant now, Effects<SequencerMessage> effects)
         {
             _received.Add(message.Id);
-            if (message.Id <= _delivered)
+            if (message.Id <= _lastDeliveredId)
             {
                 effects.Send(from, SequencerMessage.Acknowledgment(message.Id));
             }
-            else if (message.Id > _delivered + 1)
+            else if (message.Id > _lastDeliveredId + 1)
             {
-                effects.Send(from, SequencerMessage.Unanswered(message.Id));
+                effects.Send(from, SequencerMessage.ClosedWithoutAck(message.Id));
             }
             else
             {
-                while (_received.Contains(_delivered + 1))
+                while (_received.Contains(_lastDeliveredId + 1))
                 {
-                    _delivered++;
+                    _lastDeliveredId++;
                 }
 
-                effects.Send(from, SequencerMessage.Acknowledgment(_delivered));
+                effects.Send(from, SequencerMessage.Acknowledgment(_lastDeliveredId));
             }
         }
 

@@ -12,7 +12,7 @@ await using var browser = await playwright.Chromium.LaunchAsync(
     new() { ExecutablePath = "/usr/bin/chromium", Args = ["--no-sandbox"] }
 );
 
-await PrintAsync("from the address to a leader on the page", async () =>
+await MeasureAndPrintAsync("from the address to a leader on the page", async () =>
 {
     await using var context = await browser.NewContextAsync(); // With nothing in its cache.
     var page = await context.NewPageAsync();
@@ -23,81 +23,84 @@ await PrintAsync("from the address to a leader on the page", async () =>
     });
 });
 
-var shown = await browser.NewPageAsync();
-await shown.GotoAsync($"{address}#seed=7&members=5&at=130");
-await shown.WaitForSelectorAsync("#diagram:not([hidden])", new() { Timeout = 120_000 });
+var labPage = await browser.NewPageAsync();
+await labPage.GotoAsync($"{address}#seed=7&members=5&at=130");
+await labPage.WaitForSelectorAsync("#diagram:not([hidden])", new() { Timeout = 120_000 });
 
-await PrintAsync("longest time between two pictures in 10 s of real time, 5 members, 50 requests/s", async () =>
-{
-    await shown.SelectOptionAsync("#speed", "1");
-    await shown.ClickAsync("#play");
-    var longest = await shown.EvaluateAsync<double>(
-        """
-        () => new Promise(done => {
-          const clock = document.getElementById('now');
-          let [first, before, longest, text] = [performance.now(), performance.now(), 0, ''];
-          const look = now => {
-            if (clock.textContent !== text) {
-              longest = Math.max(longest, now - before);
-              before = now;
-              text = clock.textContent;
-            }
-            now - first < 10000 ? requestAnimationFrame(look) : done(longest);
-          };
-          requestAnimationFrame(look);
-        })
-        """
-    );
-    await shown.ClickAsync("#play");
-    return longest;
-});
-
-await PrintAsync("looking back", async () => await TimeAsync(() => LookAsync(Random.Shared.Next(1, 120))));
-
-await PrintAsync("going on from a minute back", async () =>
-{
-    var end = await shown.EvaluateAsync<double>("() => document.querySelector('#back').max / 1000");
-    await LookAsync((int)end - 60);
-    var took = await TimeAsync(async () =>
+await MeasureAndPrintAsync(
+    "longest time between two pictures in 10 s of real time, 5 members, 50 requests/s",
+    async () =>
     {
-        await shown.EvaluateAsync("() => document.querySelector('[data-all=storm]').click()");
-        await shown.WaitForURLAsync(url => url.Contains("do=storm", StringComparison.Ordinal));
+        await labPage.SelectOptionAsync("#speed", "1");
+        await labPage.ClickAsync("#play");
+        var longestFrameGapMs = await labPage.EvaluateAsync<double>(
+            """
+            () => new Promise(done => {
+              const clock = document.getElementById('now');
+              let [first, before, longest, text] = [performance.now(), performance.now(), 0, ''];
+              const look = now => {
+                if (clock.textContent !== text) {
+                  longest = Math.max(longest, now - before);
+                  before = now;
+                  text = clock.textContent;
+                }
+                now - first < 10000 ? requestAnimationFrame(look) : done(longest);
+              };
+              requestAnimationFrame(look);
+            })
+            """
+        );
+        await labPage.ClickAsync("#play");
+        return longestFrameGapMs;
+    }
+);
+
+await MeasureAndPrintAsync("looking back", async () => await TimeAsync(() => SeekAsync(Random.Shared.Next(1, 120))));
+
+await MeasureAndPrintAsync("going on from a minute back", async () =>
+{
+    var end = await labPage.EvaluateAsync<double>("() => document.querySelector('#back').max / 1000");
+    await SeekAsync((int)end - 60);
+    var elapsedMs = await TimeAsync(async () =>
+    {
+        await labPage.EvaluateAsync("() => document.querySelector('[data-all=storm]').click()");
+        await labPage.WaitForURLAsync(url => url.Contains("do=storm", StringComparison.Ordinal));
     });
-    await shown.GotoAsync("about:blank");
-    await shown.GotoAsync($"{address}#seed=7&members=5&at={Random.Shared.Next(70, 130)}");
-    await shown.WaitForSelectorAsync("#diagram:not([hidden])", new() { Timeout = 120_000 });
-    return took;
+    await labPage.GotoAsync("about:blank");
+    await labPage.GotoAsync($"{address}#seed=7&members=5&at={Random.Shared.Next(70, 130)}");
+    await labPage.WaitForSelectorAsync("#diagram:not([hidden])", new() { Timeout = 120_000 });
+    return elapsedMs;
 });
 
-async Task LookAsync(int second)
+async Task SeekAsync(int second)
 {
-    await shown.FillAsync("#back", $"{1000 * second}");
-    await shown.WaitForFunctionAsync(
+    await labPage.FillAsync("#back", $"{1000 * second}");
+    await labPage.WaitForFunctionAsync(
         "second => parseFloat(document.querySelector('#now').textContent) === second",
         second
     );
 }
 
-static async Task<double> TimeAsync(Func<Task> what)
+static async Task<double> TimeAsync(Func<Task> action)
 {
-    var clock = Stopwatch.StartNew();
-    await what();
-    return clock.Elapsed.TotalMilliseconds;
+    var stopwatch = Stopwatch.StartNew();
+    await action();
+    return stopwatch.Elapsed.TotalMilliseconds;
 }
 
-static async Task PrintAsync(string what, Func<Task<double>> measure)
+static async Task MeasureAndPrintAsync(string label, Func<Task<double>> measure)
 {
-    List<double> all = [];
+    List<double> samples = [];
     for (var round = 0; round < Rounds; round++)
     {
-        all.Add(await measure());
+        samples.Add(await measure());
     }
 
-    all.Sort();
+    samples.Sort();
     Console.WriteLine(
         string.Create(
             CultureInfo.InvariantCulture,
-            $"{what}: {all[0]:F0} to {all[^1]:F0} ms, median {all[Rounds / 2]:F0}"
+            $"{label}: {samples[0]:F0} to {samples[^1]:F0} ms, median {samples[Rounds / 2]:F0}"
         )
     );
 }

@@ -11,13 +11,13 @@ namespace Ordo.Lab;
 
 /// <summary>
 /// What the page calls. Times are microseconds of the world; everything else comes back as JSON
-/// (<see cref="Recorder"/>).
+/// (<see cref="ExperimentRecorder"/>).
 /// </summary>
 internal static partial class Program
 {
-    private const int ShownVersion = 20; // Some of the commit behind it is enough.
+    private const int MaxVersionLength = 20; // Some of the commit behind it is enough.
 
-    private static Recorder? _recorder;
+    private static ExperimentRecorder? _recorder;
 
     private static void Main()
     {
@@ -28,44 +28,46 @@ internal static partial class Program
     /// <param name="faults">Those to come, such as <c>12500000 kill-2, 14000000 start-2</c>.</param>
     /// <returns>The version of the machine: addresses name it, since another one may go another way.</returns>
     [JSExport]
-    internal static string Open(double seed, int members, string faults)
+    internal static string Open(double seed, int memberCount, string faults)
     {
-        _recorder = new Recorder(new Experiment((ulong)seed, members, Read(faults)));
+        _recorder = new ExperimentRecorder(new LabExperiment((ulong)seed, memberCount, ParseFaults(faults)));
         var version = typeof(Program)
             .Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()!
             .InformationalVersion;
-        return version[..Math.Min(version.Length, ShownVersion)];
+        return version[..Math.Min(version.Length, MaxVersionLength)];
     }
 
     /// <summary>Injects a fault now, or ends one, in place of all that were still to come.</summary>
     [JSExport]
-    internal static void Inject(string what)
+    internal static void Inject(string spec)
     {
-        _recorder!.Experiment.Expect([]);
-        _recorder.Experiment.Inject(what);
+        _recorder!.Experiment.ScheduleFaults([]);
+        _recorder.Experiment.Inject(spec);
     }
 
     /// <summary>Goes to an instant that was seen before, from one before it.</summary>
     /// <param name="faults">All up to there.</param>
     [JSExport]
-    internal static void Return(double at, string faults)
+    internal static void Return(double timeMicroseconds, string faults)
     {
-        _recorder!.Experiment.Expect(Read(faults));
-        _recorder.Return(new Instant((long)at));
+        _recorder!.Experiment.ScheduleFaults(ParseFaults(faults));
+        _recorder.RunWithoutRecording(new Instant((long)timeMicroseconds));
     }
 
     /// <summary>Lets the world go on, and gives what was to be seen.</summary>
     [JSExport]
-    internal static string Run(double until) => _recorder!.RunUntil(new Instant((long)until));
+    internal static string Run(double untilMicroseconds) => _recorder!.RunUntil(new Instant((long)untilMicroseconds));
 
-    private static ManualFault[] Read(string faults) =>
-        [.. faults.Split(',', StringSplitOptions.RemoveEmptyEntries).Select(ReadOne)];
+    private static ManualFault[] ParseFaults(string faults) =>
+        [.. faults.Split(',', StringSplitOptions.RemoveEmptyEntries).Select(ParseFault)];
 
-    private static ManualFault ReadOne(string text)
+    private static ManualFault ParseFault(string text)
     {
-        var words = text.Split(' ', 2, StringSplitOptions.TrimEntries);
-        return words.Length == 2 && long.TryParse(words[0], NumberStyles.None, CultureInfo.InvariantCulture, out var at)
-            ? new ManualFault(new Instant(at), words[1])
+        var parts = text.Split(' ', 2, StringSplitOptions.TrimEntries);
+        return
+            parts.Length == 2
+            && long.TryParse(parts[0], NumberStyles.None, CultureInfo.InvariantCulture, out var timeMicroseconds)
+            ? new ManualFault(new Instant(timeMicroseconds), parts[1])
             : throw new FormatException(
                 $"'{text}' is no fault: write the microsecond and what is done, as in 12500000 kill-2."
             );

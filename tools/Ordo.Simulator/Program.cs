@@ -3,11 +3,11 @@ using Ordo.Simulator;
 return args switch
 {
     ["simulate", .. var rest] => SimulateCommand.Run(rest),
-    ["planted", .. var rest] => PlantedCommand.Run(rest, Console.Out),
-    _ => Usage(),
+    ["planted", .. var rest] => InjectedBugsCommand.Run(rest, Console.Out),
+    _ => PrintUsage(),
 };
 
-static int Usage()
+static int PrintUsage()
 {
     Console.Error.WriteLine("Ordo.Simulator: expected `simulate` or `planted`; docs/SIMULATOR.md says more.");
     return 2;

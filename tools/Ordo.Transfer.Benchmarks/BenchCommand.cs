@@ -12,21 +12,21 @@ internal static class BenchCommand
     private const double Million = 1e6;
 
     /// <summary>Builds the verb.</summary>
-    public static Verb Create()
+    public static CliCommand Create()
     {
-        var size = VerbOptions.Number(
+        var size = CliOptions.NumberOption(
             "--size",
             "The file of the loopback, in million bytes. Default 1000.",
             1,
             100_000
         );
-        var gridSize = VerbOptions.Number(
+        var gridSize = CliOptions.NumberOption(
             "--grid-size",
             "The file of the networks, in million bytes. Default 20.",
             1,
             10_000
         );
-        var limit = VerbOptions.Seconds(
+        var timeLimit = CliOptions.SecondsOption(
             "--limit",
             "How long one transfer by the slow protocols may take; what has arrived by then tells their rate. Default 20.",
             1,
@@ -52,7 +52,7 @@ internal static class BenchCommand
             HelpName = "PART",
         };
         only.AcceptOnlyFromAmong("loopback", "networks", "fairness");
-        var verb = new Verb(
+        var command = new CliCommand(
             "bench",
             "Measures transfers: over the loopback beside what UDP alone carries, through a relay that loses 0, 1, 5 and 20 % at round trips of 0, 20 and 100 ms, and two at once through a narrow one.",
             "dotnet run -c Release --project tools/Ordo.Transfer.Benchmarks --",
@@ -61,50 +61,50 @@ internal static class BenchCommand
         {
             size,
             gridSize,
-            limit,
+            timeLimit,
             peer,
             directory,
             chart,
             only,
         };
-        verb.SetAction(parsed => InFolder(parsed.GetValue(directory), bench =>
+        command.SetAction(parseResult => RunInTempFolder(parseResult.GetValue(directory), bench =>
             {
-                var part = parsed.GetValue(only);
+                var part = parseResult.GetValue(only);
                 if (part is null or "loopback")
                 {
-                    bench.Loopback((parsed.GetValue(size) ?? 1_000) * (long)Million);
+                    bench.MeasureLoopback((parseResult.GetValue(size) ?? 1_000) * (long)Million);
                 }
 
                 if (part is null or "networks")
                 {
-                    var cells = bench.Networks(
-                        (parsed.GetValue(gridSize) ?? 20) * (long)Million,
-                        parsed.GetValue(limit) ?? TimeSpan.FromSeconds(20),
-                        parsed.GetValue(peer)
+                    var cells = bench.MeasureNetworks(
+                        (parseResult.GetValue(gridSize) ?? 20) * (long)Million,
+                        parseResult.GetValue(timeLimit) ?? TimeSpan.FromSeconds(20),
+                        parseResult.GetValue(peer)
                     );
-                    if (parsed.GetValue(chart) is { } picture)
+                    if (parseResult.GetValue(chart) is { } chartPath)
                     {
-                        File.WriteAllText(picture, NetworksChart.Draw(cells));
+                        File.WriteAllText(chartPath, ThroughputChart.Draw(cells));
                     }
                 }
 
                 if (part is null or "fairness")
                 {
-                    bench.Fairness();
+                    bench.MeasureFairness();
                 }
             }));
-        return verb;
+        return command;
     }
 
     /// <summary>Measures in a folder that is removed, also when somebody stops it.</summary>
-    private static int InFolder(string? directory, Action<TransferBench> measure)
+    private static int RunInTempFolder(string? directory, Action<TransferBenchmark> measure)
     {
-        using var stop = new StopSignals();
+        using var stop = new ShutdownSignals();
         var folder = Path.Combine(directory ?? Path.GetTempPath(), $"ordo-transfer-bench-{Environment.ProcessId}");
         Directory.CreateDirectory(folder);
         try
         {
-            measure(new TransferBench(folder, Console.Out, stop.Token));
+            measure(new TransferBenchmark(folder, Console.Out, stop.Token));
             return 0;
         }
         catch (OperationCanceledException)

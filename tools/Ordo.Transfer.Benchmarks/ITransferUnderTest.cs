@@ -6,12 +6,12 @@ namespace Ordo.Transfer.Benchmarks;
 internal interface ITransferUnderTest : IDisposable
 {
     /// <summary>Where the server listens.</summary>
-    IPEndPoint Server { get; }
+    IPEndPoint ServerEndPoint { get; }
 
     /// <summary>Sends a file.</summary>
     /// <param name="file">The file.</param>
     /// <param name="to">The server, or a relay before it.</param>
-    /// <param name="limit">How long it may take.</param>
+    /// <param name="timeLimit">How long it may take.</param>
     /// <param name="stop">Ends it before; what it returns then means nothing.</param>
-    Measured Send(string file, IPEndPoint to, TimeSpan limit, CancellationToken stop);
+    TransferMeasurement Send(string file, IPEndPoint to, TimeSpan timeLimit, CancellationToken stop);
 }

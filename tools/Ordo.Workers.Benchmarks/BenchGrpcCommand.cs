@@ -13,26 +13,23 @@ namespace Ordo.Workers.Benchmarks;
 /// </summary>
 internal static class BenchGrpcCommand
 {
-    private static readonly TimeSpan DefaultTime = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan DefaultDuration = TimeSpan.FromSeconds(3);
 
     /// <summary>Long enough for the compiler to have seen what is hot; a short measurement has a short one.</summary>
-    private static readonly TimeSpan LongestWarmUp = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan MaxWarmUp = TimeSpan.FromSeconds(2);
 
     /// <summary>Builds the verb.</summary>
-    public static Verb Create()
+    public static CliCommand Create()
     {
-        var seconds = VerbOptions.Seconds(
+        var seconds = CliOptions.SecondsOption(
             "--seconds",
             "How long it is measured, behind as long a time that is not counted, two seconds at most. Default 3.",
             0.1,
             600
         );
-        var server = VerbOptions.AddressOption(
-            "--server",
-            "The server that is asked. Without it, one in this process."
-        );
-        var json = VerbOptions.Json();
-        var verb = new Verb(
+        var server = CliOptions.AddressOption("--server", "The server that is asked. Without it, one in this process.");
+        var json = CliOptions.JsonOption();
+        var command = new CliCommand(
             "grpc",
             "Measures how many answers one stream of isprime gives over gRPC.",
             "dotnet run -c Release --project tools/Ordo.Workers.Benchmarks -- grpc",
@@ -43,25 +40,25 @@ internal static class BenchGrpcCommand
             server,
             json,
         };
-        verb.SetAction(
-            async (parsed, _) =>
+        command.SetAction(
+            async (parseResult, _) =>
             {
-                using var stop = new StopSignals();
+                using var shutdown = new ShutdownSignals();
                 return await RunAsync(
-                    parsed.GetValue(server),
-                    parsed.GetValue(seconds) ?? DefaultTime,
-                    parsed.GetValue(json),
-                    parsed.InvocationConfiguration.Output,
-                    stop.Token
+                    parseResult.GetValue(server),
+                    parseResult.GetValue(seconds) ?? DefaultDuration,
+                    parseResult.GetValue(json),
+                    parseResult.InvocationConfiguration.Output,
+                    shutdown.Token
                 );
             }
         );
-        return verb;
+        return command;
     }
 
     private static async Task<int> RunAsync(
         HostAndPort? server,
-        TimeSpan time,
+        TimeSpan duration,
         bool json,
         TextWriter output,
         CancellationToken stop
@@ -69,14 +66,14 @@ internal static class BenchGrpcCommand
     {
         try
         {
-            await using var own = server is null
+            await using var localServer = server is null
                 ? await GrpcServer.StartAsync(new IPEndPoint(IPAddress.Loopback, 0), stop)
                 : null;
-            var asked = server ?? new HostAndPort($"{IPAddress.Loopback}", own!.Port);
-            var perSecond = await IsPrimeLoad.RunAsync(
-                asked.ToUri(),
-                time < LongestWarmUp ? time : LongestWarmUp,
-                time,
+            var target = server ?? new HostAndPort($"{IPAddress.Loopback}", localServer!.Port);
+            var perSecond = await GrpcLoadGenerator.RunAsync(
+                target.ToUri(),
+                duration < MaxWarmUp ? duration : MaxWarmUp,
+                duration,
                 stop
             );
             output.WriteLine(
@@ -88,11 +85,11 @@ internal static class BenchGrpcCommand
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
-            return CommandException.Failed;
+            return CommandException.FailureExitCode;
         }
         catch (RpcException failure)
         {
-            throw new CommandException(GrpcSession.Explain(failure));
+            throw new CommandException(InteractiveGrpcClient.FormatError(failure));
         }
     }
 }

@@ -11,30 +11,30 @@ namespace Ordo.Workers.Benchmarks;
 internal static class BenchTcpCommand
 {
     private const int DefaultConnections = 64;
-    private const int DefaultDepth = 64;
+    private const int DefaultPipelineDepth = 64;
 
     /// <summary>Builds the verb.</summary>
-    public static Verb Create()
+    public static CliCommand Create()
     {
-        var connections = VerbOptions.Number(
+        var connections = CliOptions.NumberOption(
             "--connections",
             $"How many clients ask at once. Default {DefaultConnections}.",
             1,
-            TcpLoad.MaxConnections
+            TcpLoadGenerator.MaxConnections
         );
-        var depth = VerbOptions.Number(
+        var depth = CliOptions.NumberOption(
             "--depth",
-            $"How many numbers a client sends before it waits for their answers. Default {DefaultDepth}.",
+            $"How many numbers a client sends before it waits for their answers. Default {DefaultPipelineDepth}.",
             1,
-            TcpLoad.MaxDepth
+            TcpLoadGenerator.MaxPipelineDepth
         );
-        var seconds = VerbOptions.Seconds("--seconds", "How long it is measured. Default 3.", 0.1, 600);
-        var server = VerbOptions.AddressOption(
+        var seconds = CliOptions.SecondsOption("--seconds", "How long it is measured. Default 3.", 0.1, 600);
+        var server = CliOptions.AddressOption(
             "--server",
             "Measure this server, which needs as many workers as there are connections, instead of one in this process."
         );
-        var json = VerbOptions.Json();
-        var verb = new Verb(
+        var json = CliOptions.JsonOption();
+        var command = new CliCommand(
             "tcp",
             "Measures answers a second over TCP: each client sends numbers with a new line behind each, and checks every answer.",
             "dotnet run -c Release --project tools/Ordo.Workers.Benchmarks -- tcp",
@@ -48,31 +48,31 @@ internal static class BenchTcpCommand
             server,
             json,
         };
-        verb.SetAction(
-            (parsed, _) =>
+        command.SetAction(
+            (parseResult, _) =>
                 RunAsync(
-                    new TcpLoad(
-                        (int)(parsed.GetValue(connections) ?? DefaultConnections),
-                        (int)(parsed.GetValue(depth) ?? DefaultDepth),
-                        parsed.GetValue(seconds) ?? TimeSpan.FromSeconds(3)
+                    new TcpLoadGenerator(
+                        (int)(parseResult.GetValue(connections) ?? DefaultConnections),
+                        (int)(parseResult.GetValue(depth) ?? DefaultPipelineDepth),
+                        parseResult.GetValue(seconds) ?? TimeSpan.FromSeconds(3)
                     ),
-                    parsed.GetValue(server),
-                    parsed.GetValue(json),
-                    parsed.InvocationConfiguration.Output
+                    parseResult.GetValue(server),
+                    parseResult.GetValue(json),
+                    parseResult.InvocationConfiguration.Output
                 )
         );
-        return verb;
+        return command;
     }
 
-    private static async Task<int> RunAsync(TcpLoad load, HostAndPort? server, bool json, TextWriter output)
+    private static async Task<int> RunAsync(TcpLoadGenerator load, HostAndPort? server, bool json, TextWriter output)
     {
-        using var stop = new StopSignals();
+        using var shutdown = new ShutdownSignals();
         double perSecond;
         try
         {
             perSecond = server is null
-                ? await load.RunInProcessAsync(stop.Token)
-                : await load.RunAsync(server, stop.Token);
+                ? await load.RunInProcessAsync(shutdown.Token)
+                : await load.RunAsync(server, shutdown.Token);
         }
         catch (SocketException failure) when (failure.SocketErrorCode == SocketError.ConnectionRefused)
         {
@@ -86,7 +86,7 @@ internal static class BenchTcpCommand
         }
         catch (OperationCanceledException)
         {
-            return CommandException.Failed;
+            return CommandException.FailureExitCode;
         }
 
         output.WriteLine(
@@ -95,11 +95,11 @@ internal static class BenchTcpCommand
                     new
                     {
                         connections = load.Connections,
-                        depth = load.Depth,
+                        depth = load.PipelineDepth,
                         answersPerSecond = Math.Round(perSecond),
                     }
                 )
-                : $"tcp: {perSecond:F0} answers/s over {load.Connections} connections, {load.Depth} numbers at a time"
+                : $"tcp: {perSecond:F0} answers/s over {load.Connections} connections, {load.PipelineDepth} numbers at a time"
         );
         return 0;
     }

@@ -15,16 +15,16 @@ internal static class BenchZmqCommand
     private const int Rounds = 15;
 
     /// <summary>Builds the verb.</summary>
-    public static Verb Create()
+    public static CliCommand Create()
     {
-        var seconds = VerbOptions.Seconds(
+        var seconds = CliOptions.SecondsOption(
             "--seconds",
             "How long each of the two is measured, in fifteen rounds. Default 3.",
             0.1,
             600
         );
-        var json = VerbOptions.Json();
-        var verb = new Verb(
+        var json = CliOptions.JsonOption();
+        var command = new CliCommand(
             "zmq",
             "Measures how many lines a second the broker acknowledges to one client over TCP, and beside it what a bare REP socket of libzmq does.",
             "dotnet run -c Release --project tools/Ordo.Workers.Benchmarks -- zmq",
@@ -34,43 +34,47 @@ internal static class BenchZmqCommand
             seconds,
             json,
         };
-        verb.SetAction(
-            (parsed, _) => RunAsync(parsed.GetValue(seconds) ?? TimeSpan.FromSeconds(3), parsed.GetValue(json))
+        command.SetAction(
+            (parseResult, _) =>
+                RunAsync(parseResult.GetValue(seconds) ?? TimeSpan.FromSeconds(3), parseResult.GetValue(json))
         );
-        return verb;
+        return command;
     }
 
     private static async Task<int> RunAsync(TimeSpan duration, bool isJson)
     {
-        LibzmqLibrary.Require();
-        var (bare, broker) = await Task.Run(() => MeasureAsync(duration / Rounds));
+        LibzmqLoader.EnsureLoaded();
+        var (baseline, broker) = await Task.Run(() => MeasureAsync(duration / Rounds));
         if (isJson)
         {
             Console.Out.WriteLine(
-                $$"""{"barePerSecond":{{bare:F0}},"brokerPerSecond":{{broker:F0}},"ratio":{{broker / bare:F3}}}"""
+                $$"""{"barePerSecond":{{baseline:F0}},"brokerPerSecond":{{broker:F0}},"ratio":{{broker / baseline:F3}}}"""
             );
             return 0;
         }
 
-        Console.Out.WriteLine($"libzmq's REQ and REP, bare:  {bare:F0} round trips/s");
+        Console.Out.WriteLine($"libzmq's REQ and REP, bare:  {baseline:F0} round trips/s");
         Console.Out.WriteLine($"a line and the broker's ack: {broker:F0} round trips/s");
-        Console.Out.WriteLine($"ratio: {broker / bare:F2}");
+        Console.Out.WriteLine($"ratio: {broker / baseline:F2}");
         return 0;
     }
 
     /// <summary>The best of all rounds, for each.</summary>
-    private static async Task<(double Bare, double Broker)> MeasureAsync(TimeSpan round)
+    private static async Task<(double Baseline, double Broker)> MeasureAsync(TimeSpan roundDuration)
     {
         await using var printer = new LinePrinter(TextWriter.Null);
-        using var reply = new BareReply();
-        using var running = new RunningBroker(printer.Print);
-        var (bare, broker) = (0.0, 0.0);
+        using var baselineServer = new BaselineReplyServer();
+        using var brokerServer = new InProcessBroker(printer.Print);
+        var (baseline, broker) = (0.0, 0.0);
         for (var count = 0; count < Rounds; count++)
         {
-            bare = Math.Max(bare, RoundTrips.PerSecond(reply.Endpoint, round));
-            broker = Math.Max(broker, RoundTrips.PerSecond(running.Endpoint, round));
+            baseline = Math.Max(
+                baseline,
+                ZmqRoundTripBenchmark.MeasureThroughput(baselineServer.Endpoint, roundDuration)
+            );
+            broker = Math.Max(broker, ZmqRoundTripBenchmark.MeasureThroughput(brokerServer.Endpoint, roundDuration));
         }
 
-        return (bare, broker);
+        return (baseline, broker);
     }
 }

@@ -11,46 +11,46 @@ namespace Ordo.Workers.Benchmarks;
 /// </summary>
 public class PrimalityBenchmarks
 {
-    private const int Count = 1024;
-    private const int CountOfLarge = 16;
+    private const int SampleCount = 1024;
+    private const int LargeSampleCount = 16;
 
-    private ulong[] _any32 = [];
+    private ulong[] _random32 = [];
     private ulong[] _primes32 = [];
-    private ulong[] _any64 = [];
+    private ulong[] _random64 = [];
     private ulong[] _primes64 = [];
     private BigInteger[] _primes128 = [];
 
     /// <summary>Draws the numbers; the same ones in each run.</summary>
     [GlobalSetup]
-    public void Draw()
+    public void GenerateInputs()
     {
         var random = new SeededRandom(1);
-        _any32 = Numbers(() => random.NextBits() >> 32);
-        _primes32 = Numbers(() => PrimeFrom(random.NextBits() >> 32));
-        _any64 = Numbers(random.NextBits);
-        _primes64 = Numbers(() => PrimeFrom(random.NextBits() | (1UL << 63)));
+        _random32 = GenerateNumbers(() => random.NextUInt64() >> 32);
+        _primes32 = GenerateNumbers(() => FindPrimeNear(random.NextUInt64() >> 32));
+        _random64 = GenerateNumbers(random.NextUInt64);
+        _primes64 = GenerateNumbers(() => FindPrimeNear(random.NextUInt64() | (1UL << 63)));
         _primes128 =
         [
             .. Enumerable
-                .Range(0, CountOfLarge)
-                .Select(_ => PrimeFrom(((BigInteger)random.NextBits() << 64) | (BigInteger.One << 127))),
+                .Range(0, LargeSampleCount)
+                .Select(_ => FindPrimeNear(((BigInteger)random.NextUInt64() << 64) | (BigInteger.One << 127))),
         ];
     }
 
-    [Benchmark(Description = "any number of 32 bit", OperationsPerInvoke = Count)]
-    public int Any32() => CountPrimes(_any32);
+    [Benchmark(Description = "any number of 32 bit", OperationsPerInvoke = SampleCount)]
+    public int Random32Bit() => CountPrimes(_random32);
 
-    [Benchmark(Description = "primes of 32 bit", OperationsPerInvoke = Count)]
-    public int Primes32() => CountPrimes(_primes32);
+    [Benchmark(Description = "primes of 32 bit", OperationsPerInvoke = SampleCount)]
+    public int Primes32Bit() => CountPrimes(_primes32);
 
-    [Benchmark(Description = "any number of 64 bit", OperationsPerInvoke = Count)]
-    public int Any64() => CountPrimes(_any64);
+    [Benchmark(Description = "any number of 64 bit", OperationsPerInvoke = SampleCount)]
+    public int Random64Bit() => CountPrimes(_random64);
 
-    [Benchmark(Description = "primes of 64 bit", OperationsPerInvoke = Count)]
-    public int Primes64() => CountPrimes(_primes64);
+    [Benchmark(Description = "primes of 64 bit", OperationsPerInvoke = SampleCount)]
+    public int Primes64Bit() => CountPrimes(_primes64);
 
-    [Benchmark(Description = "primes of 128 bit (Baillie-PSW)", OperationsPerInvoke = CountOfLarge)]
-    public int Primes128()
+    [Benchmark(Description = "primes of 128 bit (Baillie-PSW)", OperationsPerInvoke = LargeSampleCount)]
+    public int Primes128Bit()
     {
         var primes = 0;
         foreach (var number in _primes128)
@@ -72,9 +72,10 @@ public class PrimalityBenchmarks
         return primes;
     }
 
-    private static ulong[] Numbers(Func<ulong> draw) => [.. Enumerable.Range(0, Count).Select(_ => draw())];
+    private static ulong[] GenerateNumbers(Func<ulong> generate) =>
+        [.. Enumerable.Range(0, SampleCount).Select(_ => generate())];
 
-    private static ulong PrimeFrom(ulong start)
+    private static ulong FindPrimeNear(ulong start)
     {
         var number = start | 1;
         while (!Primality.IsPrime(number))
@@ -85,7 +86,7 @@ public class PrimalityBenchmarks
         return number;
     }
 
-    private static BigInteger PrimeFrom(BigInteger start)
+    private static BigInteger FindPrimeNear(BigInteger start)
     {
         var number = start + 1;
         while (!Primality.IsPrime(number))

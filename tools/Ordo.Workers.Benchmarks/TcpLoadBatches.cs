@@ -10,34 +10,34 @@ namespace Ordo.Workers.Benchmarks;
 internal sealed class TcpLoadBatches
 {
     /// <summary>Enough that no two neighbours are alike.</summary>
-    private const int Count = 64;
+    private const int BatchCount = 64;
 
-    private readonly List<(byte[] Numbers, byte[] Answers)> _batches;
+    private readonly List<(byte[] Numbers, byte[] Responses)> _batches;
 
     /// <summary>Draws the numbers of 31 bit; the same ones in each run.</summary>
-    /// <param name="depth">How many numbers a batch has.</param>
-    public TcpLoadBatches(int depth)
+    /// <param name="batchSize">How many numbers a batch has.</param>
+    public TcpLoadBatches(int batchSize)
     {
         var random = new SeededRandom(1);
-        Depth = depth;
+        BatchSize = batchSize;
         _batches =
         [
             .. Enumerable
-                .Range(0, Count)
-                .Select(_ => Batch([.. Enumerable.Range(0, depth).Select(_ => random.Below(int.MaxValue))])),
+                .Range(0, BatchCount)
+                .Select(_ => CreateBatch([.. Enumerable.Range(0, batchSize).Select(_ => random.Next(int.MaxValue))])),
         ];
     }
 
     /// <summary>How many numbers a batch has.</summary>
-    public int Depth { get; }
+    public int BatchSize { get; }
 
     /// <summary>The most bytes that answer a batch.</summary>
-    public int LongestAnswers => _batches.Max(batch => batch.Answers.Length);
+    public int MaxResponseBytes => _batches.Max(batch => batch.Responses.Length);
 
     /// <summary>The batch of a round; they come again and again.</summary>
-    public (byte[] Numbers, byte[] Answers) this[int round] => _batches[round % Count];
+    public (byte[] Numbers, byte[] Responses) this[int round] => _batches[round % BatchCount];
 
-    private static (byte[] Numbers, byte[] Answers) Batch(IReadOnlyList<int> numbers) =>
+    private static (byte[] Numbers, byte[] Responses) CreateBatch(IReadOnlyList<int> numbers) =>
         (
             Encoding.ASCII.GetBytes(string.Concat(numbers.Select(number => $"{number}\n"))),
             Encoding.ASCII.GetBytes(

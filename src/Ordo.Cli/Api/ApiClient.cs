@@ -5,15 +5,15 @@ using Ordo.CommandLine;
 namespace Ordo.Cli.Api;
 
 /// <summary>How long a request is tried.</summary>
-/// <param name="Refused">
+/// <param name="ConnectionRefused">
 /// How long when every server refuses the connection: there is no cluster, or all of it restarts.
 /// </param>
-/// <param name="Answer">How long one server may take for a request that can be asked of another one as well.</param>
-internal sealed record ApiLimits(TimeSpan Whole, TimeSpan Refused, TimeSpan Answer, TimeSpan Pause)
+/// <param name="PerAttempt">How long one server may take for a request that can be asked of another one as well.</param>
+internal sealed record ApiTimeouts(TimeSpan Total, TimeSpan ConnectionRefused, TimeSpan PerAttempt, TimeSpan RetryDelay)
 {
     // A member without a leader or a majority says so after 5 s: one answer may take a little longer, and the whole two
     // of them.
-    public static ApiLimits Usual { get; } =
+    public static ApiTimeouts Default { get; } =
         new(
             TimeSpan.FromSeconds(12),
             TimeSpan.FromSeconds(0.7),
@@ -26,27 +26,27 @@ internal sealed record ApiLimits(TimeSpan Whole, TimeSpan Refused, TimeSpan Answ
 /// <remarks>
 /// One that was not done goes to the next member; one of unknown outcome only when that is harmless (PROMISES 15).
 /// </remarks>
-internal sealed class ApiClient(IReadOnlyList<ApiServer> servers, ApiLimits? limits = null)
+internal sealed class ApiClient(IReadOnlyList<ApiServer> servers, ApiTimeouts? timeouts = null)
 {
-    public const string NoMember =
+    public const string InvalidResponseMessage =
         "The answer is not the JSON of an ordo member; see that --server names its API port.";
 
-    private readonly ApiLimits _limits = limits ?? ApiLimits.Usual;
-    private int _first; // The server that answered last: it is asked first, so that a dead one costs its time once.
+    private readonly ApiTimeouts _timeouts = timeouts ?? ApiTimeouts.Default;
+    private int _preferredServerIndex; // The server that answered last: it is asked first, so that a dead one costs its time once.
 
     public JsonElement Send(ApiRequest request) => Send(request, out _);
 
     /// <summary>
     /// Sends a request that takes effect once, under its key or a new one, which the user is told when it is needed.
     /// </summary>
-    public JsonElement SendOnce(ApiRequest request, out string key)
+    public JsonElement SendIdempotent(ApiRequest request, out string key)
     {
-        key = request.Key ?? ApiRequest.OwnKey();
+        key = request.IdempotencyKey ?? ApiRequest.NewIdempotencyKey();
         try
         {
-            return Send(request with { Key = key });
+            return Send(request with { IdempotencyKey = key });
         }
-        catch (OutcomeUnknownException failure) when (request.Key is null)
+        catch (OutcomeUnknownException failure) when (request.IdempotencyKey is null)
         {
             throw new CommandException($"{failure.Message} Its key is {key}.");
         }
@@ -60,89 +60,90 @@ internal sealed class ApiClient(IReadOnlyList<ApiServer> servers, ApiLimits? lim
     /// </exception>
     public JsonElement Send(ApiRequest request, out int status)
     {
-        var answer = Answer(request);
-        status = answer.Status;
-        if (!answer.IsSuccess)
+        var response = SendWithRetries(request);
+        status = response.Status;
+        if (!response.IsSuccess)
         {
-            throw new RefusedException(Problem(answer), CodeOf(answer));
+            throw new RequestRejectedException(GetErrorMessage(response), GetErrorCode(response));
         }
 
-        if (answer.Body.IsEmpty)
+        if (response.Body.IsEmpty)
         {
             return default;
         }
 
         try
         {
-            return JsonDocument.Parse(answer.Body).RootElement;
+            return JsonDocument.Parse(response.Body).RootElement;
         }
         catch (JsonException)
         {
-            throw new CommandException(NoMember);
+            throw new CommandException(InvalidResponseMessage);
         }
     }
 
-    private ApiAnswer Answer(ApiRequest request)
+    private ApiResponse SendWithRetries(ApiRequest request)
     {
-        var started = Stopwatch.GetTimestamp();
-        var (history, first) = (new ApiHistory(request), _first);
+        var startedAt = Stopwatch.GetTimestamp();
+        var (attempts, firstIndex) = (new AttemptHistory(request), _preferredServerIndex);
         for (var attempt = 0; ; attempt++)
         {
-            var at = (first + attempt) % servers.Count;
-            var server = servers[at];
-            var outcome = Try(server, request, _limits.Whole - Stopwatch.GetElapsedTime(started));
+            var index = (firstIndex + attempt) % servers.Count;
+            var server = servers[index];
+            var outcome = SendAttempt(server, request, _timeouts.Total - Stopwatch.GetElapsedTime(startedAt));
             if (
-                outcome.Answer is { IsNotDone: false } answer
-                && (answer.IsUnknown, request.IsRepeatable) is not (true, true)
+                outcome.Response is { IsUnavailable: false } response
+                && (response.IsOutcomeUnknown, request.IsIdempotent) is not (true, true)
             )
             {
-                _first = at;
+                _preferredServerIndex = index;
 
                 // A refusal says nothing of an earlier attempt, which may have done it.
-                return answer.IsSuccess || !history.MayBeDone
-                    ? answer
-                    : throw new OutcomeUnknownException(Problem(answer));
+                return response.IsSuccess || !attempts.MayHaveBeenApplied
+                    ? response
+                    : throw new OutcomeUnknownException(GetErrorMessage(response));
             }
 
-            history.Add(server, outcome, outcome.Answer is null ? null : Problem(outcome.Answer));
-            var isRound = (attempt + 1) % servers.Count == 0;
+            attempts.Add(server, outcome, outcome.Response is null ? null : GetErrorMessage(outcome.Response));
+            var isEndOfRound = (attempt + 1) % servers.Count == 0;
             if (
-                (outcome is { Answer: null, WasSent: true } && !request.IsRepeatable)
-                || IsOver(history, Stopwatch.GetElapsedTime(started), isRound)
+                (outcome is { Response: null, WasSent: true } && !request.IsIdempotent)
+                || ShouldStopRetrying(attempts, Stopwatch.GetElapsedTime(startedAt), isEndOfRound)
             )
             {
-                throw history.Failure();
+                throw attempts.ToException();
             }
 
-            if (isRound)
+            if (isEndOfRound)
             {
-                Thread.Sleep(_limits.Pause);
+                Thread.Sleep(_timeouts.RetryDelay);
             }
         }
     }
 
-    private bool IsOver(ApiHistory history, TimeSpan elapsed, bool isRound)
+    private bool ShouldStopRetrying(AttemptHistory attempts, TimeSpan elapsed, bool isEndOfRound)
     {
         // Who has a reason to tell begins no round without time to see an answer: it would then know less than before.
-        var isRoundTooMany = history.AllRefused
-            ? elapsed >= _limits.Refused
-            : history.HasReason && _limits.Whole - elapsed < _limits.Answer;
-        return elapsed >= _limits.Whole || (isRound && (isRoundTooMany || history.AllUntrusted));
+        var shouldSkipNextRound = attempts.AllConnectionsRefused
+            ? elapsed >= _timeouts.ConnectionRefused
+            : attempts.HasServerError && _timeouts.Total - elapsed < _timeouts.PerAttempt;
+        return elapsed >= _timeouts.Total
+            || (isEndOfRound && (shouldSkipNextRound || attempts.AllCertificatesUntrusted));
     }
 
-    private ExchangeOutcome Try(ApiServer server, ApiRequest request, TimeSpan left)
+    private ExchangeOutcome SendAttempt(ApiServer server, ApiRequest request, TimeSpan remaining)
     {
-        var most = request.IsRepeatable && _limits.Answer < left ? _limits.Answer : left;
-        return HttpExchange.Send(server, request, most > TimeSpan.Zero ? most : TimeSpan.FromMilliseconds(1));
+        var timeout = request.IsIdempotent && _timeouts.PerAttempt < remaining ? _timeouts.PerAttempt : remaining;
+        return HttpExchange.Send(server, request, timeout > TimeSpan.Zero ? timeout : TimeSpan.FromMilliseconds(1));
     }
 
     /// <summary>The word for programs of an answer that refuses; empty when it has none.</summary>
-    private static string CodeOf(ApiAnswer answer)
+    private static string GetErrorCode(ApiResponse response)
     {
         try
         {
-            using var problem = JsonDocument.Parse(answer.Body);
-            return problem.RootElement.Text("code");
+            using var problem = JsonDocument.Parse(response.Body);
+            return problem.RootElement.GetDisplayText("code");
         }
         catch (JsonException)
         {
@@ -151,11 +152,11 @@ internal sealed class ApiClient(IReadOnlyList<ApiServer> servers, ApiLimits? lim
     }
 
     /// <summary>The one sentence of an answer that refuses (RFC 9457).</summary>
-    internal static string Problem(ApiAnswer answer)
+    internal static string GetErrorMessage(ApiResponse response)
     {
         try
         {
-            using var problem = JsonDocument.Parse(answer.Body);
+            using var problem = JsonDocument.Parse(response.Body);
             if (
                 problem.RootElement.ValueKind == JsonValueKind.Object
                 && (
@@ -172,12 +173,12 @@ internal sealed class ApiClient(IReadOnlyList<ApiServer> servers, ApiLimits? lim
             // What answers is no member; the status is all there is to tell.
         }
 
-        return $"The server answered with status {answer.Status}.";
+        return $"The server answered with status {response.Status}.";
     }
 }
 
 /// <summary>The cluster refused a request, and said why in a sentence and in a word.</summary>
-internal sealed class RefusedException(string line, string code) : CommandException(line)
+internal sealed class RequestRejectedException(string message, string code) : CommandException(message)
 {
     public string Code { get; } = code;
 }

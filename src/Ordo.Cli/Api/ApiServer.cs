@@ -7,12 +7,12 @@ namespace Ordo.Cli.Api;
 /// <summary>The API port of one member.</summary>
 internal sealed record ApiServer(string Host, int Port, bool IsSecure = false)
 {
-    private const string Cleartext = "http://";
-    private const string Secure = "https://";
+    private const string HttpPrefix = "http://";
+    private const string HttpsPrefix = "https://";
 
     public DnsEndPoint EndPoint { get; } = new(Host, Port);
 
-    public string Url => $"{(IsSecure ? Secure : Cleartext)}{this}";
+    public string Url => $"{(IsSecure ? HttpsPrefix : HttpPrefix)}{this}";
 
     /// <summary>
     /// Reads <c>host:port[,…]</c>; a part may also be a port of the host before it, or <c>http[s]://host:port/</c>.
@@ -22,17 +22,22 @@ internal sealed record ApiServer(string Host, int Port, bool IsSecure = false)
         var found = new List<ApiServer>();
         var (host, isSecure) = ("127.0.0.1", false);
         servers = found;
-        foreach (var written in text.Split(',', StringSplitOptions.TrimEntries))
+        foreach (var item in text.Split(',', StringSplitOptions.TrimEntries))
         {
-            var scheme = Array.Find([Cleartext, Secure], scheme =>
-                written.StartsWith(scheme, StringComparison.OrdinalIgnoreCase)
+            var scheme = Array.Find([HttpPrefix, HttpsPrefix], scheme =>
+                item.StartsWith(scheme, StringComparison.OrdinalIgnoreCase)
             );
-            var part = scheme is null ? written : written[scheme.Length..].TrimEnd('/');
-            var colon = part.LastIndexOf(':');
-            (host, isSecure) = colon < 0 ? (host, isSecure) : (part[..colon].Trim('[', ']'), scheme == Secure);
+            var address = scheme is null ? item : item[scheme.Length..].TrimEnd('/');
+            var colon = address.LastIndexOf(':');
+            (host, isSecure) = colon < 0 ? (host, isSecure) : (address[..colon].Trim('[', ']'), scheme == HttpsPrefix);
             if (
                 Uri.CheckHostName(host) == UriHostNameType.Unknown
-                || !int.TryParse(part.AsSpan(colon + 1), NumberStyles.None, CultureInfo.InvariantCulture, out var port)
+                || !int.TryParse(
+                    address.AsSpan(colon + 1),
+                    NumberStyles.None,
+                    CultureInfo.InvariantCulture,
+                    out var port
+                )
                 || port is < 1 or > 65535
             )
             {

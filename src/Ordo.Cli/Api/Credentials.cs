@@ -20,7 +20,7 @@ internal static class Credentials
     public static string? Token => Environment.GetEnvironmentVariable(TokenVariable)?.Trim();
 
     /// <exception cref="CommandException">There is no certificate with its key where the environment says.</exception>
-    public static X509Certificate2Collection? Certificates() => Certificate.Value is { } loaded ? [loaded] : null;
+    public static X509Certificate2Collection? GetCertificates() => Certificate.Value is { } loaded ? [loaded] : null;
 
     private static X509Certificate2? LoadCertificate()
     {
@@ -42,13 +42,13 @@ internal static class Credentials
         {
             throw new CommandException(
                 $"{CertificateVariable} is '{path}'; it and {KeyVariable} must name a certificate in PEM and its key: {failure.Message}",
-                CommandException.Usage
+                CommandException.UsageExitCode
             );
         }
     }
 
     /// <summary>The options of a client library that calls for a verb.</summary>
-    public static OrdoClientOptions Options(IEnumerable<string> endpoints) =>
+    public static OrdoClientOptions CreateClientOptions(IEnumerable<string> endpoints) =>
         new()
         {
             Endpoints = [.. endpoints],

@@ -6,7 +6,7 @@ using System.Text;
 namespace Ordo.Cli.Api;
 
 /// <summary>What became of one request on one connection.</summary>
-internal readonly record struct ExchangeOutcome(ApiAnswer? Answer, bool WasSent, string Trouble);
+internal readonly record struct ExchangeOutcome(ApiResponse? Response, bool WasSent, string Error);
 
 /// <summary>One request and its answer over a connection of their own, in HTTP/1.1.</summary>
 /// <remarks>
@@ -17,73 +17,77 @@ internal readonly record struct ExchangeOutcome(ApiAnswer? Answer, bool WasSent,
 internal static class HttpExchange
 {
     // Several round trips around the world, with a lost packet.
-    private static readonly TimeSpan ConnectLimit = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(2);
 
     /// <summary>The trouble with a server that no further attempt mends.</summary>
-    public const string Untrusted =
+    public const string UntrustedCertificateError =
         "has a certificate that this machine does not trust; SSL_CERT_FILE names a file of roots to trust";
 
-    private const string Late = "did not answer in time";
+    private const string TimeoutError = "did not answer in time";
 
     public static ExchangeOutcome Send(ApiServer server, ApiRequest request, TimeSpan timeout)
     {
         using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-        using var limit = new CancellationTokenSource(timeout < ConnectLimit ? timeout : ConnectLimit);
+        using var timeoutSource = new CancellationTokenSource(timeout < ConnectTimeout ? timeout : ConnectTimeout);
 
         // Closing the socket ends the blocking call that is under way.
-        using var end = limit.Token.Register(static socket => ((Socket)socket!).Dispose(), socket);
+        using var registration = timeoutSource.Token.Register(static socket => ((Socket)socket!).Dispose(), socket);
         var isConnected = false;
         try
         {
             socket.Connect(server.EndPoint);
-            using var stream = Open(server, socket);
+            using var stream = OpenStream(server, socket);
             isConnected = true;
-            limit.CancelAfter(timeout);
-            stream.Write([.. Head(server, request), .. request.Body.Bytes.Span]);
-            return new ExchangeOutcome(HttpAnswer.Read(stream), WasSent: true, "");
+            timeoutSource.CancelAfter(timeout);
+            stream.Write([.. BuildRequestHead(server, request), .. request.Body.Bytes.Span]);
+            return new ExchangeOutcome(HttpResponseParser.Read(stream), WasSent: true, "");
         }
         catch (Exception failure)
             when (failure is SocketException or IOException or ObjectDisposedException or AuthenticationException)
         {
-            var trouble = limit.IsCancellationRequested ? Late : Describe(failure);
-            return new ExchangeOutcome(null, isConnected, trouble);
+            var error = timeoutSource.IsCancellationRequested ? TimeoutError : DescribeError(failure);
+            return new ExchangeOutcome(null, isConnected, error);
         }
     }
 
-    private static Stream Open(ApiServer server, Socket socket)
+    private static Stream OpenStream(ApiServer server, Socket socket)
     {
-        var bare = new NetworkStream(socket);
+        var networkStream = new NetworkStream(socket);
         if (!server.IsSecure)
         {
-            return bare;
+            return networkStream;
         }
 
         var hasCertificate = false;
-        var secure = new SslStream(bare, leaveInnerStreamOpen: false, (_, _, _, errors) =>
+        var sslStream = new SslStream(networkStream, leaveInnerStreamOpen: false, (_, _, _, errors) =>
         {
             hasCertificate = true;
             return errors == SslPolicyErrors.None;
         });
         try
         {
-            secure.AuthenticateAsClient(server.Host, Credentials.Certificates(), checkCertificateRevocation: false);
+            sslStream.AuthenticateAsClient(
+                server.Host,
+                Credentials.GetCertificates(),
+                checkCertificateRevocation: false
+            );
         }
         catch (AuthenticationException failure) when (!hasCertificate)
         {
             throw new NoTlsException(failure);
         }
 
-        return secure;
+        return sslStream;
     }
 
     /// <summary>
     /// What keeps a server from taking a connection, in a few words behind its name; null when it takes one.
     /// </summary>
-    public static string? TroubleToConnect(ApiServer server, TimeSpan timeout)
+    public static string? ProbeConnection(ApiServer server, TimeSpan timeout)
     {
         using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
-        using var limit = new CancellationTokenSource(timeout);
-        using var end = limit.Token.Register(static socket => ((Socket)socket!).Dispose(), socket);
+        using var timeoutSource = new CancellationTokenSource(timeout);
+        using var registration = timeoutSource.Token.Register(static socket => ((Socket)socket!).Dispose(), socket);
         try
         {
             socket.Connect(server.EndPoint);
@@ -91,11 +95,11 @@ internal static class HttpExchange
         }
         catch (Exception failure) when (failure is SocketException or ObjectDisposedException)
         {
-            return limit.IsCancellationRequested ? Late : Describe(failure);
+            return timeoutSource.IsCancellationRequested ? TimeoutError : DescribeError(failure);
         }
     }
 
-    private static byte[] Head(ApiServer server, ApiRequest request)
+    private static byte[] BuildRequestHead(ApiServer server, ApiRequest request)
     {
         var text = new StringBuilder(256);
         text.Append(request.Method).Append(' ').Append(request.Path).Append(" HTTP/1.1\r\n");
@@ -105,14 +109,14 @@ internal static class HttpExchange
             text.Append("Authorization: Bearer ").Append(token).Append("\r\n");
         }
 
-        if (request.Key is not null)
+        if (request.IdempotencyKey is not null)
         {
-            text.Append("Idempotency-Key: ").Append(request.Key).Append("\r\n");
+            text.Append("Idempotency-Key: ").Append(request.IdempotencyKey).Append("\r\n");
         }
 
-        if (request.Body.Type is { Length: > 0 } type)
+        if (request.Body.ContentType is { Length: > 0 } contentType)
         {
-            text.Append("Content-Type: ").Append(type).Append("\r\n");
+            text.Append("Content-Type: ").Append(contentType).Append("\r\n");
         }
 
         if (request.Method is not "GET")
@@ -125,8 +129,8 @@ internal static class HttpExchange
 
     private sealed class NoTlsException(Exception cause) : IOException("The server speaks no TLS.", cause);
 
-    private static string Describe(Exception failure) =>
-        failure is AuthenticationException ? Untrusted
+    private static string DescribeError(Exception failure) =>
+        failure is AuthenticationException ? UntrustedCertificateError
         : failure is NoTlsException ? "speaks no TLS: name it with http://"
         : (failure as SocketException ?? failure.InnerException as SocketException) switch
         {

@@ -19,30 +19,35 @@ internal static class ServerOption
             {
                 if (!ApiServer.TryParseList(result.Tokens[0].Value, out var servers))
                 {
-                    result.AddError(NoServers("--server", result.Tokens[0].Value));
+                    result.AddError(FormatInvalidServersError("--server", result.Tokens[0].Value));
                 }
 
                 return servers;
             },
         };
 
-    public static ApiClient Client(this ParseResult parsed, Option<IReadOnlyList<ApiServer>?> option) =>
-        new(parsed.ServersOf(option));
+    public static ApiClient CreateClient(this ParseResult parsed, Option<IReadOnlyList<ApiServer>?> option) =>
+        new(parsed.GetServers(option));
 
     /// <summary>The option's servers, else those of the environment, else those of <c>ordo up</c>.</summary>
-    public static IReadOnlyList<ApiServer> ServersOf(this ParseResult parsed, Option<IReadOnlyList<ApiServer>?> option)
+    public static IReadOnlyList<ApiServer> GetServers(this ParseResult parsed, Option<IReadOnlyList<ApiServer>?> option)
     {
-        if (parsed.GetValue(option) is { } given)
+        if (parsed.GetValue(option) is { } specified)
         {
-            return given;
+            return specified;
         }
 
-        var text = Environment.GetEnvironmentVariable(ServerVariable) is { Length: > 0 } set ? set : DefaultServers;
+        var text = Environment.GetEnvironmentVariable(ServerVariable) is { Length: > 0 } variable
+            ? variable
+            : DefaultServers;
         return ApiServer.TryParseList(text, out var servers)
             ? servers
-            : throw new CommandException($"{NoServers(ServerVariable, text)}.", CommandException.Usage);
+            : throw new CommandException(
+                $"{FormatInvalidServersError(ServerVariable, text)}.",
+                CommandException.UsageExitCode
+            );
     }
 
-    private static string NoServers(string source, string text) =>
+    private static string FormatInvalidServersError(string source, string text) =>
         $"{source} must be host:port[,host:port or port], not '{text}'";
 }

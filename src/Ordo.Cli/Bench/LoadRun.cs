@@ -5,86 +5,86 @@ namespace Ordo.Cli.Bench;
 
 /// <summary>How many callers ask whom, and for how long.</summary>
 /// <param name="Callers">How many ask at the same time, each for the next one as soon as it has an answer.</param>
-/// <param name="At">Where they ask: one of the names below.</param>
-internal sealed record LoadPlan(int Callers, string At, TimeSpan WarmUp, TimeSpan Time)
+/// <param name="Target">Where they ask: one of the names below.</param>
+internal sealed record LoadPlan(int Callers, string Target, TimeSpan WarmUp, TimeSpan Duration)
 {
-    public const string Leader = "leader";
-    public const string Follower = "follower";
-    public const string All = "all"; // They are spread over the members.
+    public const string LeaderTarget = "leader";
+    public const string FollowerTarget = "follower";
+    public const string AllMembersTarget = "all"; // They are spread over the members.
 }
 
 /// <summary>What came of a run, for the time that was measured.</summary>
-/// <param name="Kept">How many were answered in all, before and after included: all of them were checked.</param>
-/// <param name="Fault">What is wrong with the numbers; null when each came once and none is missing.</param>
-/// <param name="Remarks">What a reader of the figures has to know, a sentence each.</param>
+/// <param name="TotalRequests">How many were answered in all, before and after included: all of them were checked.</param>
+/// <param name="Violation">What is wrong with the numbers; null when each came once and none is missing.</param>
+/// <param name="Warnings">What a reader of the figures has to know, a sentence each.</param>
 internal sealed record LoadResult(
     LoadPlan Plan,
-    int Requests,
-    int Kept,
+    int MeasuredRequests,
+    int TotalRequests,
     double Seconds,
     double P50Ms,
     double P99Ms,
-    MemberCosts Members,
-    TimeSpan ClientCpu,
-    long ClientBytes,
-    string? Fault,
-    IReadOnlyList<string> Remarks
+    MemberResourceUsage MemberUsage,
+    TimeSpan ClientCpuTime,
+    long ClientAllocatedBytes,
+    string? Violation,
+    IReadOnlyList<string> Warnings
 )
 {
-    public double PerSecond => Requests / Seconds;
+    public double RequestsPerSecond => MeasuredRequests / Seconds;
 }
 
 /// <summary>One run of callers against a cluster.</summary>
 /// <remarks>
 /// They go on without a break from the warm-up to the end, so that what is measured has no beginning of its own.
 /// </remarks>
-internal sealed class LoadRun(ILoad load, Recorder recorder, TimeProvider clock)
+internal sealed class LoadRun(IWorkload load, SampleRecorder recorder, TimeProvider clock)
 {
-    private volatile bool _ends;
+    private volatile bool _isStopping;
 
     /// <summary>Runs the plan and gives what came of it; what the recorder held before is forgotten.</summary>
     /// <exception cref="CommandException">
     /// Nothing was answered, or the recorder was full before the warm-up ended.
     /// </exception>
     public static async Task<LoadResult> RunAsync(
-        ILoad load,
+        IWorkload load,
         LoadPlan plan,
         int step,
-        Recorder recorder,
+        SampleRecorder recorder,
         TimeProvider clock,
         CancellationToken stop
     )
     {
-        var leader = await load.LeaderAsync(stop);
-        load.Costs(); // The first look has members compile for a second, which belongs into the warm-up.
+        var leader = await load.FindLeaderAsync(stop);
+        load.GetResourceUsage(); // The first look has members compile for a second, which belongs into the warm-up.
         recorder.Clear();
-        load.Begin();
+        load.BeginRun();
         var run = new LoadRun(load, recorder, clock);
-        var calling = Task.WhenAll(
+        var callersTask = Task.WhenAll(
             Enumerable
                 .Range(0, plan.Callers)
-                .Select(caller => Task.Run(() => run.CallAsync(run.MemberOf(plan.At, caller, leader)), stop))
+                .Select(caller => Task.Run(() => run.CallAsync(run.SelectMember(plan.Target, caller, leader)), stop))
         );
         try
         {
-            await run.WaitAsync(plan.WarmUp, calling, stop);
-            var result = await run.MeasureAsync(plan, step, calling, stop);
-            return plan.At == LoadPlan.All || await load.LeaderAsync(stop) == leader
+            await run.WaitAsync(plan.WarmUp, callersTask, stop);
+            var result = await run.MeasureAsync(plan, step, callersTask, stop);
+            return plan.Target == LoadPlan.AllMembersTarget || await load.FindLeaderAsync(stop) == leader
                 ? result
                 : result with
                 {
-                    Remarks = [.. result.Remarks, "another member leads now than at the beginning"],
+                    Warnings = [.. result.Warnings, "another member leads now than at the beginning"],
                 };
         }
         finally
         {
             // Every caller has its answer before this returns: nothing goes on behind a run that failed.
-            run._ends = true;
-            await calling.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            run._isStopping = true;
+            await callersTask.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
-    private async Task<LoadResult> MeasureAsync(LoadPlan plan, int step, Task calling, CancellationToken stop)
+    private async Task<LoadResult> MeasureAsync(LoadPlan plan, int step, Task callersTask, CancellationToken stop)
     {
         if (recorder.IsFull)
         {
@@ -93,71 +93,71 @@ internal sealed class LoadRun(ILoad load, Recorder recorder, TimeProvider clock)
             );
         }
 
-        var costsBefore = load.Costs();
+        var usageBefore = load.GetResourceUsage();
         var (bytesBefore, cpuBefore) = (GC.GetTotalAllocatedBytes(precise: true), Environment.CpuUsage.TotalTime);
-        var (from, began) = (recorder.Count, Stopwatch.GetTimestamp());
+        var (startCount, startedAt) = (recorder.Count, Stopwatch.GetTimestamp());
 
         // A stall, such as an election, can outlast a short measurement. The measurement then continues until a request
         // completes or times out, and the stall shows in the result.
         do
         {
-            await WaitAsync(plan.Time, calling, stop);
-        } while (recorder.Count == from && !calling.IsCompleted);
+            await WaitAsync(plan.Duration, callersTask, stop);
+        } while (recorder.Count == startCount && !callersTask.IsCompleted);
 
-        var (until, seconds) = (recorder.Count, Stopwatch.GetElapsedTime(began).TotalSeconds);
+        var (endCount, seconds) = (recorder.Count, Stopwatch.GetElapsedTime(startedAt).TotalSeconds);
         var (cpu, bytes) = (
             Environment.CpuUsage.TotalTime - cpuBefore,
             GC.GetTotalAllocatedBytes(precise: true) - bytesBefore
         );
-        var costs = load.Costs();
-        _ends = true;
-        await calling;
-        if (until == from)
+        var usage = load.GetResourceUsage();
+        _isStopping = true;
+        await callersTask;
+        if (endCount == startCount)
         {
-            throw new CommandException($"No request was answered within {plan.Time.TotalSeconds:0.###} s.");
+            throw new CommandException($"No request was answered within {plan.Duration.TotalSeconds:0.###} s.");
         }
 
-        var (p50, p99) = recorder.Percentiles(from, until);
+        var (p50, p99) = recorder.ComputePercentiles(startCount, endCount);
         return new LoadResult(
             plan,
-            until - from,
+            endCount - startCount,
             recorder.Count,
             seconds,
             p50,
             p99,
-            costs - costsBefore,
+            usage - usageBefore,
             cpu,
             bytes,
-            recorder.Fault(step),
-            Shortened(plan, seconds)
+            recorder.FindViolation(step),
+            GetEarlyEndWarnings(plan, seconds)
         );
     }
 
-    private string[] Shortened(LoadPlan plan, double seconds) =>
+    private string[] GetEarlyEndWarnings(LoadPlan plan, double seconds) =>
         recorder.IsFull
             ?
             [
-                $"it ended after {seconds:F1} of {plan.Time.TotalSeconds:0.###} s: no more than {recorder.Room} requests are kept",
+                $"it ended after {seconds:F1} of {plan.Duration.TotalSeconds:0.###} s: no more than {recorder.Capacity} requests are kept",
             ]
             : [];
 
-    private int MemberOf(string at, int caller, int leader) =>
-        at switch
+    private int SelectMember(string target, int caller, int leader) =>
+        target switch
         {
-            LoadPlan.Leader => leader,
-            LoadPlan.Follower => (leader + 1) % load.Members,
-            _ => caller % load.Members,
+            LoadPlan.LeaderTarget => leader,
+            LoadPlan.FollowerTarget => (leader + 1) % load.MemberCount,
+            _ => caller % load.MemberCount,
         };
 
     private async Task CallAsync(int member)
     {
         try
         {
-            while (!_ends)
+            while (!_isStopping)
             {
-                var began = Stopwatch.GetTimestamp();
-                var number = await load.AskAsync(member);
-                if (!recorder.Add(number, Stopwatch.GetElapsedTime(began)))
+                var startedAt = Stopwatch.GetTimestamp();
+                var number = await load.SendRequestAsync(member);
+                if (!recorder.Add(number, Stopwatch.GetElapsedTime(startedAt)))
                 {
                     break;
                 }
@@ -165,16 +165,16 @@ internal sealed class LoadRun(ILoad load, Recorder recorder, TimeProvider clock)
         }
         finally
         {
-            _ends = true; // Whoever ends first, because it fails or has no room left, ends the others too.
+            _isStopping = true; // Whoever ends first, because it fails or has no room left, ends the others too.
         }
     }
 
     /// <summary>
     /// Waits for the time to pass, or until the callers have ended: one has failed, or the recorder is full.
     /// </summary>
-    private async Task WaitAsync(TimeSpan time, Task calling, CancellationToken stop)
+    private async Task WaitAsync(TimeSpan duration, Task callersTask, CancellationToken stop)
     {
-        var first = await Task.WhenAny(calling, Task.Delay(time, clock, stop));
+        var first = await Task.WhenAny(callersTask, Task.Delay(duration, clock, stop));
 
         // A stop from the terminal reaches the members too, so that callers fail because of it.
         stop.ThrowIfCancellationRequested();

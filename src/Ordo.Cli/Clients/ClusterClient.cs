@@ -10,10 +10,10 @@ namespace Ordo.Cli.Clients;
 /// </summary>
 internal sealed class ClusterClient(IReadOnlyList<ApiServer> servers) : IAsyncDisposable
 {
-    private static readonly TimeSpan ConnectLimit = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(2);
 
-    private readonly OrdoClient _client = new(Credentials.Options(servers.Select(server => server.Url)));
-    private bool _hasAnswered;
+    private readonly OrdoClient _client = new(Credentials.CreateClientOptions(servers.Select(server => server.Url)));
+    private bool _hasConnected;
 
     /// <exception cref="CommandException">
     /// It was refused, or nobody knows what became of it; the line says which.
@@ -25,20 +25,20 @@ internal sealed class ClusterClient(IReadOnlyList<ApiServer> servers) : IAsyncDi
         CancellationToken cancellation = default
     )
     {
-        if (!_hasAnswered)
+        if (!_hasConnected)
         {
             EnsureListening(servers);
         }
 
         try
         {
-            var ids = await _client.Sequence(sequence).NextAsync(count, key, cancellation);
-            _hasAnswered = true;
+            var ids = await _client.GetSequence(sequence).NextAsync(count, key, cancellation);
+            _hasConnected = true;
             return ids;
         }
         catch (OrdoException failure)
         {
-            throw failure is OrdoUnknownException
+            throw failure is OrdoOutcomeUnknownException
                 ? new OutcomeUnknownException(failure.Message)
                 : new CommandException(failure.Message);
         }
@@ -49,26 +49,26 @@ internal sealed class ClusterClient(IReadOnlyList<ApiServer> servers) : IAsyncDi
     /// <summary>Returns as soon as one of the servers takes a connection, and throws when none does.</summary>
     public static void EnsureListening(IReadOnlyList<ApiServer> servers)
     {
-        var started = Stopwatch.GetTimestamp();
-        var history = new ApiHistory(new ApiRequest("GET", ""));
+        var startedAt = Stopwatch.GetTimestamp();
+        var attempts = new AttemptHistory(new ApiRequest("GET", ""));
         while (true)
         {
             foreach (var server in servers)
             {
-                if (HttpExchange.TroubleToConnect(server, ConnectLimit) is not { } trouble)
+                if (HttpExchange.ProbeConnection(server, ConnectTimeout) is not { } error)
                 {
                     return;
                 }
 
-                history.Add(server, new ExchangeOutcome(null, WasSent: false, trouble), reason: null);
+                attempts.Add(server, new ExchangeOutcome(null, WasSent: false, error), serverError: null);
             }
 
-            if (Stopwatch.GetElapsedTime(started) >= ApiLimits.Usual.Refused)
+            if (Stopwatch.GetElapsedTime(startedAt) >= ApiTimeouts.Default.ConnectionRefused)
             {
-                throw history.Failure();
+                throw attempts.ToException();
             }
 
-            Thread.Sleep(ApiLimits.Usual.Pause);
+            Thread.Sleep(ApiTimeouts.Default.RetryDelay);
         }
     }
 }

@@ -10,9 +10,9 @@ namespace Ordo.Cli.Commands;
 /// <summary><c>ordo access</c>: who may do what.</summary>
 internal static class AccessCommand
 {
-    private static readonly string[] Rights = ["read", "take", "admin"];
+    private static readonly string[] PermissionNames = ["read", "take", "admin"];
 
-    public static Verb Create() =>
+    public static CliCommand Create() =>
         new("access", "Says who may do what. While there are no users, everybody may do everything.", "ordo access ls")
         {
             CreateList(),
@@ -20,44 +20,46 @@ internal static class AccessCommand
             CreateRevoke(),
         };
 
-    private static Verb CreateList()
+    private static CliCommand CreateList()
     {
         var servers = ServerOption.Create();
-        var json = VerbOptions.Json();
-        var verb = new Verb("ls", "Lists the users and their rights.", "ordo access ls") { servers, json };
-        verb.SetAction(parsed =>
+        var json = CliOptions.JsonOption();
+        var command = new CliCommand("ls", "Lists the users and their rights.", "ordo access ls") { servers, json };
+        command.SetAction(parsed =>
         {
-            var answer = parsed.Client(servers).Send(new ApiRequest("GET", "/v1/access"));
+            var response = parsed.CreateClient(servers).Send(new ApiRequest("GET", "/v1/access"));
             if (parsed.GetValue(json))
             {
-                Console.Out.WriteLine(answer.GetRawText());
+                Console.Out.WriteLine(response.GetRawText());
                 return;
             }
 
-            var table = new TextTable(["user", .. Rights, "token", "quota"]);
-            foreach (var user in answer.List("users"))
+            var table = new TextTable(["user", .. PermissionNames, "token", "quota"]);
+            foreach (var user in response.GetArrayItems("users"))
             {
-                table.Add([
-                    user.Text("name"),
-                    .. Rights.Select(right => string.Join(' ', user.List(right).Select(prefix => $"{prefix}*"))),
-                    user.Text("hasToken") == "True" ? "yes" : "no",
-                    $"{user.Text("quotaPercent")}%",
+                table.AddRow([
+                    user.GetDisplayText("name"),
+                    .. PermissionNames.Select(permission =>
+                        string.Join(' ', user.GetArrayItems(permission).Select(prefix => $"{prefix}*"))
+                    ),
+                    user.GetDisplayText("hasToken") == "True" ? "yes" : "no",
+                    $"{user.GetDisplayText("quotaPercent")}%",
                 ]);
             }
 
             table.Write();
         });
-        return verb;
+        return command;
     }
 
-    private static Verb CreateGrant()
+    private static CliCommand CreateGrant()
     {
         var servers = ServerOption.Create();
-        var name = NameArgument.OfUser("The user; whoever shows a certificate with this name is it, too.");
-        var rights = Rights
-            .Select(right => new Option<string[]>($"--{right}")
+        var name = NameArgument.ForUser("The user; whoever shows a certificate with this name is it, too.");
+        var permissionOptions = PermissionNames
+            .Select(permission => new Option<string[]>($"--{permission}")
             {
-                Description = right switch
+                Description = permission switch
                 {
                     "read" => "Look at sequences and topics whose names begin so; '' for all.",
                     "take" => "Also take ids and publish.",
@@ -66,17 +68,17 @@ internal static class AccessCommand
                 HelpName = "PREFIX",
             })
             .ToArray();
-        var keeps = new Option<bool>("--keep-token")
+        var keepToken = new Option<bool>("--keep-token")
         {
             Description = "Change the rights only; else the user gets a new token, which is printed once.",
         };
-        var quota = VerbOptions.Number(
+        var quota = CliOptions.NumberOption(
             "--quota",
             "The percentage of each cluster quota that the user may use. Without it, the share stays as it is: at first 25, or 100 for a cluster admin.",
             1,
             100
         );
-        var verb = new Verb(
+        var command = new CliCommand(
             "grant",
             "Gives a user rights instead of those it had, and a token.",
             "ordo access grant boss --admin ''",
@@ -84,31 +86,34 @@ internal static class AccessCommand
         )
         {
             name,
-            keeps,
+            keepToken,
             quota,
             servers,
         };
-        foreach (var right in rights)
+        foreach (var permission in permissionOptions)
         {
-            verb.Add(right);
+            command.Add(permission);
         }
 
-        verb.SetAction(parsed =>
+        command.SetAction(parsed =>
         {
-            if (rights.All(right => parsed.GetValue(right) is null or []))
+            if (permissionOptions.All(permission => parsed.GetValue(permission) is null or []))
             {
                 throw new CommandException(
                     "No permission was given. List all that the user should have with --read, --take or --admin, because they replace the current ones.",
-                    CommandException.Usage
+                    CommandException.UsageExitCode
                 );
             }
 
-            var token = parsed.GetValue(keeps)
+            var token = parsed.GetValue(keepToken)
                 ? null
                 : $"ordo-{Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(20))}";
-            var body = Rights
-                .Zip(rights)
-                .ToDictionary(right => right.First, right => (object)(parsed.GetValue(right.Second) ?? []));
+            var body = PermissionNames
+                .Zip(permissionOptions)
+                .ToDictionary(
+                    permission => permission.First,
+                    permission => (object)(parsed.GetValue(permission.Second) ?? [])
+                );
             if (token is not null)
             {
                 body["tokenSha256"] = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(token)));
@@ -120,7 +125,7 @@ internal static class AccessCommand
             }
 
             parsed
-                .Client(servers)
+                .CreateClient(servers)
                 .Send(
                     new ApiRequest("PUT", $"/v1/access/{parsed.GetRequiredValue(name)}")
                     {
@@ -129,25 +134,29 @@ internal static class AccessCommand
                 );
             if (token is not null)
             {
-                ErrorLine.Tell(
+                StandardError.WriteLine(
                     $"the token of {parsed.GetRequiredValue(name)}, shown this once; give it as ORDO_TOKEN, or Ordo:Token in a program:"
                 );
                 Console.Out.WriteLine(token);
             }
         });
-        return verb;
+        return command;
     }
 
-    private static Verb CreateRevoke()
+    private static CliCommand CreateRevoke()
     {
         var servers = ServerOption.Create();
-        var name = NameArgument.OfUser("The user.");
-        var verb = new Verb("revoke", "Takes all rights from a user.", "ordo access revoke shop") { name, servers };
-        verb.SetAction(parsed =>
+        var name = NameArgument.ForUser("The user.");
+        var command = new CliCommand("revoke", "Takes all rights from a user.", "ordo access revoke shop")
         {
-            parsed.Client(servers).Send(new ApiRequest("DELETE", $"/v1/access/{parsed.GetRequiredValue(name)}"));
+            name,
+            servers,
+        };
+        command.SetAction(parsed =>
+        {
+            parsed.CreateClient(servers).Send(new ApiRequest("DELETE", $"/v1/access/{parsed.GetRequiredValue(name)}"));
             Console.Out.WriteLine($"{parsed.GetRequiredValue(name)} has no rights any more");
         });
-        return verb;
+        return command;
     }
 }

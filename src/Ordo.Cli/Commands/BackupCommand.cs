@@ -12,32 +12,34 @@ namespace Ordo.Cli.Commands;
 /// </summary>
 internal static class BackupCommand
 {
-    private const string Standard = "-";
-    private const string Prefix = "ordo-";
-    private const string Suffix = ".backup";
+    private const string StandardOutputPath = "-";
+    private const string FileNamePrefix = "ordo-";
+    private const string FileNameSuffix = ".backup";
     private const string TimeFormat = "yyyyMMdd'T'HHmmss'Z'";
 
     /// <summary>How soon a backup of a schedule is tried again that could not be taken.</summary>
-    private static readonly TimeSpan RetryAfter = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromMinutes(1);
 
-    public static Verb Create()
+    public static CliCommand Create()
     {
         var path = new Argument<string>("path")
         {
             Description =
                 "A file, which takes the place of the one before once it is whole; a directory, where each backup is named by its time; or - for standard output.",
             HelpName = "FILE|DIR",
-            CustomParser = VerbOptions.Checked(static text => text is { Length: > 0 } ? null : "FILE|DIR is empty"),
+            CustomParser = CliOptions.CreateValidatingParser(static text =>
+                text is { Length: > 0 } ? null : "FILE|DIR is empty"
+            ),
         };
-        var every = KeptFor.OfSchedule("Goes on, and takes one so often.");
-        var keep = VerbOptions.Number(
+        var every = DurationOption.ForInterval("Goes on, and takes one so often.");
+        var keep = CliOptions.NumberOption(
             "--keep",
             "How many stay in the directory; older ones are removed once a new one is whole.",
             1,
             100_000
         );
         var servers = ServerOption.Create();
-        var verb = new Verb(
+        var command = new CliCommand(
             "backup",
             "Writes all that the cluster holds to a file, while it serves.",
             "ordo backup ordo.backup",
@@ -50,89 +52,91 @@ internal static class BackupCommand
             keep,
             servers,
         };
-        verb.SetAction(
+        command.SetAction(
             async (parsed, _) =>
             {
-                var (to, interval, most) = (
+                var (destination, interval, keepCount) = (
                     parsed.GetRequiredValue(path),
                     parsed.GetValue(every),
                     (int?)parsed.GetValue(keep)
                 );
-                var isDirectory = to != Standard && (Path.EndsInDirectorySeparator(to) || Directory.Exists(to));
-                if (!isDirectory && (interval ?? most) is not null)
+                var isDirectory =
+                    destination != StandardOutputPath
+                    && (Path.EndsInDirectorySeparator(destination) || Directory.Exists(destination));
+                if (!isDirectory && (interval ?? keepCount) is not null)
                 {
                     throw new CommandException(
-                        $"--every and --keep want a directory, such as '{(to == Standard ? "backups" : to)}/'.",
-                        CommandException.Usage
+                        $"--every and --keep want a directory, such as '{(destination == StandardOutputPath ? "backups" : destination)}/'.",
+                        CommandException.UsageExitCode
                     );
                 }
 
-                using var stop = new StopSignals();
+                using var stop = new ShutdownSignals();
                 try
                 {
-                    var job = new Job(parsed.ServersOf(servers), to, isDirectory, most);
+                    var job = new BackupJob(parsed.GetServers(servers), destination, isDirectory, keepCount);
                     await (
                         interval is { } ms
                             ? RepeatAsync(job, TimeSpan.FromMilliseconds(ms), stop.Token)
-                            : TakeAsync(job, stop.Token)
+                            : BackUpAsync(job, stop.Token)
                     );
                 }
                 catch (OperationCanceledException) when (stop.Token.IsCancellationRequested)
                 {
-                    return parsed.GetValue(every) is null ? CommandException.Failed : 0;
+                    return parsed.GetValue(every) is null ? CommandException.FailureExitCode : 0;
                 }
 
                 return 0;
             }
         );
-        return verb;
+        return command;
     }
 
-    private sealed record Job(IReadOnlyList<ApiServer> Servers, string Path, bool IsDirectory, int? Keep);
+    private sealed record BackupJob(IReadOnlyList<ApiServer> Servers, string Path, bool IsDirectory, int? KeepCount);
 
-    private static async Task RepeatAsync(Job job, TimeSpan every, CancellationToken stop)
+    private static async Task RepeatAsync(BackupJob job, TimeSpan interval, CancellationToken stop)
     {
         while (true)
         {
-            var wait = every;
+            var wait = interval;
             try
             {
-                await TakeAsync(job, stop);
+                await BackUpAsync(job, stop);
             }
             catch (CommandException failure)
             {
-                ErrorLine.Tell(failure.Message);
-                wait = every < RetryAfter ? every : RetryAfter;
+                StandardError.WriteLine(failure.Message);
+                wait = interval < RetryDelay ? interval : RetryDelay;
             }
 
             await Task.Delay(wait, stop);
         }
     }
 
-    private static async Task TakeAsync(Job job, CancellationToken stop)
+    private static async Task BackUpAsync(BackupJob job, CancellationToken stop)
     {
         var file = job.IsDirectory
             ? Path.Combine(
                 job.Path,
-                $"{Prefix}{DateTime.UtcNow.ToString(TimeFormat, CultureInfo.InvariantCulture)}{Suffix}"
+                $"{FileNamePrefix}{DateTime.UtcNow.ToString(TimeFormat, CultureInfo.InvariantCulture)}{FileNameSuffix}"
             )
             : job.Path;
         try
         {
-            if (file == Standard)
+            if (file == StandardOutputPath)
             {
                 await using var output = Console.OpenStandardOutput();
-                await LoadAsync(job.Servers, output, stop);
+                await DownloadAsync(job.Servers, output, stop);
                 return;
             }
 
-            await WriteAsync(job.Servers, file, stop);
-            if (job is { IsDirectory: true, Keep: { } keep })
+            await WriteFileAsync(job.Servers, file, stop);
+            if (job is { IsDirectory: true, KeepCount: { } keep })
             {
                 Array.ForEach(
                     Directory
                         .GetFiles(job.Path)
-                        .Where(IsOfSchedule)
+                        .Where(IsGeneratedFileName)
                         .OrderDescending(StringComparer.Ordinal)
                         .Skip(keep)
                         .ToArray(),
@@ -147,16 +151,19 @@ internal static class BackupCommand
         }
     }
 
-    private static Task<string?> LoadAsync(IReadOnlyList<ApiServer> servers, Stream output, CancellationToken stop) =>
-        Download.LoadAsync(servers, "a backup", "/v1/cluster/backup", type: null, output, stop);
+    private static Task<string?> DownloadAsync(
+        IReadOnlyList<ApiServer> servers,
+        Stream output,
+        CancellationToken stop
+    ) => Downloader.DownloadAsync(servers, "a backup", "/v1/cluster/backup", mediaType: null, output, stop);
 
     /// <summary>What people have named themselves is theirs.</summary>
-    private static bool IsOfSchedule(string path) =>
+    private static bool IsGeneratedFileName(string path) =>
         Path.GetFileName(path) is var name
-        && name.StartsWith(Prefix, StringComparison.Ordinal)
-        && name.EndsWith(Suffix, StringComparison.Ordinal)
+        && name.StartsWith(FileNamePrefix, StringComparison.Ordinal)
+        && name.EndsWith(FileNameSuffix, StringComparison.Ordinal)
         && DateTime.TryParseExact(
-            name[Prefix.Length..^Suffix.Length],
+            name[FileNamePrefix.Length..^FileNameSuffix.Length],
             TimeFormat,
             CultureInfo.InvariantCulture,
             DateTimeStyles.None,
@@ -164,15 +171,15 @@ internal static class BackupCommand
         );
 
     /// <summary>The file gets its name once it is whole, checked and on the disk.</summary>
-    private static async Task WriteAsync(IReadOnlyList<ApiServer> servers, string file, CancellationToken stop)
+    private static async Task WriteFileAsync(IReadOnlyList<ApiServer> servers, string file, CancellationToken stop)
     {
         var partial = file + ".partial";
-        OwnerOnly.CreateDirectory(Path.GetDirectoryName(Path.GetFullPath(file))!);
-        await using var output = OwnerOnly.CreateFile(partial, overwrite: true); // Nobody else can write it meanwhile.
+        OwnerOnlyFiles.CreateDirectory(Path.GetDirectoryName(Path.GetFullPath(file))!);
+        await using var output = OwnerOnlyFiles.CreateFile(partial, overwrite: true); // Nobody else can write it meanwhile.
         try
         {
-            await LoadAsync(servers, output, stop);
-            BackupFile.Check(output);
+            await DownloadAsync(servers, output, stop);
+            BackupFile.Verify(output);
             output.Flush(flushToDisk: true);
             File.Move(partial, file, overwrite: true);
             Console.Out.WriteLine($"wrote {file}, {output.Length} bytes");

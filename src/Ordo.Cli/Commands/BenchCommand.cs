@@ -15,15 +15,15 @@ internal static class BenchCommand
     private const int MaxMembers = 9;
     private static readonly int[] DefaultCallers = [1, 64, 256];
 
-    public static Verb Create() => new("bench", "Measures on this machine.", "ordo bench next") { CreateNext() };
+    public static CliCommand Create() => new("bench", "Measures on this machine.", "ordo bench next") { CreateNext() };
 
     /// <summary>
     /// Gives a verb the options of all that measure under load, and what it does until a signal stops it.
     /// </summary>
     /// <param name="run">Measures; the flag says whether JSON is wanted.</param>
-    public static Verb Measuring(
-        Verb verb,
-        int rounds,
+    public static CliCommand ConfigureBenchmark(
+        CliCommand command,
+        int defaultRounds,
         Func<ParseResult, BenchOptions, bool, CancellationToken, Task> run
     )
     {
@@ -33,46 +33,52 @@ internal static class BenchCommand
                 "How many callers ask at the same time; each number is a run of its own. 1,64,256 when it is not given. "
                 + $"[1 to {MaxCallers}]",
             HelpName = "N,…",
-            CustomParser = ReadCallers,
+            CustomParser = ParseCallerCounts,
         };
-        var seconds = VerbOptions.Seconds(
+        var seconds = CliOptions.SecondsOption(
             "--seconds",
             "How long each run is measured; 5 when it is not given.",
             0.1,
             600
         );
-        var warmUp = VerbOptions.Seconds(
+        var warmUp = CliOptions.SecondsOption(
             "--warm-up",
             "How long each run goes on before that; 2 when it is not given.",
             0,
             600
         );
-        var repeated = $"How often each run is repeated; the fastest counts. {rounds} when it is not given.";
-        var times = VerbOptions.Number("--rounds", repeated, 1, 100);
-        var (data, json) = (Data(), VerbOptions.Json());
-        foreach (var option in new Option[] { callers, seconds, warmUp, times, data, json })
+        var roundsDescription =
+            $"How often each run is repeated; the fastest counts. {defaultRounds} when it is not given.";
+        var rounds = CliOptions.NumberOption("--rounds", roundsDescription, 1, 100);
+        var (data, json) = (CreateDataOption(), CliOptions.JsonOption());
+        foreach (var option in new Option[] { callers, seconds, warmUp, rounds, data, json })
         {
-            verb.Add(option);
+            command.Add(option);
         }
 
-        verb.SetAction(parsed =>
+        command.SetAction(parsed =>
         {
             var options = new BenchOptions(
                 parsed.GetValue(callers) ?? DefaultCallers,
                 parsed.GetValue(seconds) ?? TimeSpan.FromSeconds(5),
                 parsed.GetValue(warmUp) ?? TimeSpan.FromSeconds(2),
-                (int)(parsed.GetValue(times) ?? rounds),
+                (int)(parsed.GetValue(rounds) ?? defaultRounds),
                 parsed.GetValue(data)
             );
-            return StoppableAsync(stop => run(parsed, options, parsed.GetValue(json), stop));
+            return RunCancelableAsync(stop => run(parsed, options, parsed.GetValue(json), stop));
         });
-        return verb;
+        return command;
     }
 
-    public static Option<long?> Members() =>
-        VerbOptions.Number("--members", "How many members its cluster gets; 3 when it is not given.", 1, MaxMembers);
+    public static Option<long?> CreateMembersOption() =>
+        CliOptions.NumberOption(
+            "--members",
+            "How many members its cluster gets; 3 when it is not given.",
+            1,
+            MaxMembers
+        );
 
-    public static Option<string> Data() =>
+    public static Option<string> CreateDataOption() =>
         new("--data")
         {
             Description = "Where the data goes while it runs: a real disk. /var/tmp when it is not given.",
@@ -80,9 +86,9 @@ internal static class BenchCommand
         };
 
     /// <summary>Runs until the end, or until a signal, which is a failure.</summary>
-    public static async Task StoppableAsync(Func<CancellationToken, Task> run)
+    public static async Task RunCancelableAsync(Func<CancellationToken, Task> run)
     {
-        using var stop = new StopSignals();
+        using var stop = new ShutdownSignals();
         try
         {
             await run(stop.Token);
@@ -93,10 +99,10 @@ internal static class BenchCommand
         }
     }
 
-    private static Verb CreateNext()
+    private static CliCommand CreateNext()
     {
-        var members = Members();
-        var count = VerbOptions.Number(
+        var members = CreateMembersOption();
+        var count = CliOptions.NumberOption(
             "--count",
             "How many ids each request asks for; 1 when it is not given.",
             1,
@@ -105,7 +111,7 @@ internal static class BenchCommand
         var servers = ServerOption.Create();
         servers.Description =
             "Measure the cluster with these API ports, and start none: host:port[,host:port or port].";
-        var verb = new Verb(
+        var command = new CliCommand(
             "next",
             "Measures ids a second and their latency, each id its own request and command, "
                 + "with member processes and callers on this machine. It checks that no id is lost or doubled.",
@@ -118,7 +124,7 @@ internal static class BenchCommand
             count,
             servers,
         };
-        verb.Validators.Add(result =>
+        command.Validators.Add(result =>
         {
             if (
                 result.GetResult(servers) is not null
@@ -128,19 +134,21 @@ internal static class BenchCommand
                 result.AddError("--members and --data are for a cluster of its own: leave them out, or --server");
             }
         });
-        return Measuring(verb, rounds: 1, async (parsed, options, json, stop) =>
+        return ConfigureBenchmark(command, defaultRounds: 1, async (parsed, options, json, stop) =>
         {
-            var ids = (int)(parsed.GetValue(count) ?? 1);
-            var result = parsed.GetValue(servers) is { } running
-                ? await NextBench.RunAsync(options, running, ids, stop)
-                : await NextBench.RunAsync(options, (int)(parsed.GetValue(members) ?? 3), ids, stop);
-            Action<NextBenchResult> write = json ? NextBenchReport.WriteJson : NextBenchReport.WriteText;
+            var idsPerRequest = (int)(parsed.GetValue(count) ?? 1);
+            var result = parsed.GetValue(servers) is { } existingServers
+                ? await NextIdBenchmark.RunAsync(options, existingServers, idsPerRequest, stop)
+                : await NextIdBenchmark.RunAsync(options, (int)(parsed.GetValue(members) ?? 3), idsPerRequest, stop);
+            Action<NextIdBenchmarkResult> write = json
+                ? NextIdBenchmarkReport.WriteJson
+                : NextIdBenchmarkReport.WriteText;
             write(result);
-            result.Runs.EnsureFaultless();
+            result.Series.ThrowIfViolations();
         });
     }
 
-    private static List<int>? ReadCallers(ArgumentResult result)
+    private static List<int>? ParseCallerCounts(ArgumentResult result)
     {
         var text = result.Tokens[0].Value;
         var numbers = new List<int>();

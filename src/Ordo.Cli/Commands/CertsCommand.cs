@@ -11,15 +11,15 @@ namespace Ordo.Cli.Commands;
 /// </summary>
 internal static class CertsCommand
 {
-    private const string ForServers = "1.3.6.1.5.5.7.3.1"; // RFC 5280, §4.2.1.12.
-    private const string ForClients = "1.3.6.1.5.5.7.3.2";
-    private const int AuthorityDays = 3650;
-    private const int CertificateDays = 397; // What browsers take at most.
+    private const string ServerAuthOid = "1.3.6.1.5.5.7.3.1"; // RFC 5280, §4.2.1.12.
+    private const string ClientAuthOid = "1.3.6.1.5.5.7.3.2";
+    private const int CaValidityDays = 3650;
+    private const int CertificateValidityDays = 397; // What browsers take at most.
 
-    public static Verb Create() =>
+    public static CliCommand Create() =>
         new("certs", "Makes certificates for TLS.", "ordo certs dev --host 10.0.0.1") { CreateDev() };
 
-    private static Verb CreateDev()
+    private static CliCommand CreateDev()
     {
         var directory = new Option<string>("--out")
         {
@@ -44,7 +44,7 @@ internal static class CertsCommand
             Description = "A certificate for this user of the cluster instead, with which nobody can pose as a member.",
             HelpName = "USER",
         };
-        var verb = new Verb(
+        var command = new CliCommand(
             "dev",
             "Makes a local authority, and a certificate of it that members and clients can show.",
             "ordo certs dev --host ordo1.example --host 10.0.0.1",
@@ -56,39 +56,43 @@ internal static class CertsCommand
             name,
             user,
         };
-        verb.SetAction(parsed =>
+        command.SetAction(parsed =>
         {
-            var (into, called) = (
+            var (outputDirectory, subjectName) = (
                 Path.GetFullPath(parsed.GetRequiredValue(directory)),
                 parsed.GetValue(user) ?? parsed.GetRequiredValue(name)
             );
-            if (called.Length == 0 || called == "authority" || called.AsSpan().IndexOfAnyExcept(Allowed) >= 0)
+            if (
+                subjectName.Length == 0
+                || subjectName == "authority"
+                || subjectName.AsSpan().IndexOfAnyExcept(AllowedNameChars) >= 0
+            )
             {
                 throw new CommandException(
-                    $"The name must be letters, digits, '.', '_' and '-', and not 'authority', which another file is called; it is '{called}'.",
-                    CommandException.Usage
+                    $"The name must be letters, digits, '.', '_' and '-', and not 'authority', which another file is called; it is '{subjectName}'.",
+                    CommandException.UsageExitCode
                 );
             }
 
             if (
                 parsed.GetValue(hosts)?.FirstOrDefault(host => Uri.CheckHostName(host) == UriHostNameType.Unknown) is
-                { } wrong
+                { } invalidHost
             )
             {
                 throw new CommandException(
-                    $"--host must be a name or an address, without a port, not '{wrong}'.",
-                    CommandException.Usage
+                    $"--host must be a name or an address, without a port, not '{invalidHost}'.",
+                    CommandException.UsageExitCode
                 );
             }
 
             try
             {
-                Directory.CreateDirectory(into);
-                using var authority = AuthorityIn(into);
-                Certify(
-                    authority,
-                    into,
-                    called,
+                Directory.CreateDirectory(outputDirectory);
+                using var ca = LoadOrCreateCa(outputDirectory);
+                IssueCertificate(
+                    ca,
+                    outputDirectory,
+                    subjectName,
                     parsed.GetValue(user) is null ? ["localhost", "127.0.0.1", .. parsed.GetValue(hosts) ?? []] : []
                 );
             }
@@ -100,30 +104,34 @@ internal static class CertsCommand
                 );
             }
 
-            var certificate = Path.Combine(into, called);
-            Console.Out.WriteLine($"made {certificate}.pem and {certificate}.key, of the authority in {into}");
+            var certificate = Path.Combine(outputDirectory, subjectName);
+            Console.Out.WriteLine(
+                $"made {certificate}.pem and {certificate}.key, of the authority in {outputDirectory}"
+            );
             if (parsed.GetValue(user) is not null)
             {
                 Console.Out.WriteLine(
-                    $"for the verbs: export ORDO_CERTIFICATE={certificate}.pem ORDO_CERTIFICATE_KEY={certificate}.key SSL_CERT_FILE={Path.Combine(into, "authority.pem")}"
+                    $"for the verbs: export ORDO_CERTIFICATE={certificate}.pem ORDO_CERTIFICATE_KEY={certificate}.key SSL_CERT_FILE={Path.Combine(outputDirectory, "authority.pem")}"
                 );
                 return;
             }
 
             Console.Out.WriteLine("for a member, in its ordo.json:");
             Console.Out.WriteLine(
-                $$"""  "tls": { "certificate": "{{certificate}}.pem", "key": "{{certificate}}.key", "authority": "{{Path.Combine(into, "authority.pem")}}" }"""
+                $$"""  "tls": { "certificate": "{{certificate}}.pem", "key": "{{certificate}}.key", "authority": "{{Path.Combine(outputDirectory, "authority.pem")}}" }"""
             );
-            Console.Out.WriteLine($"for the verbs: export SSL_CERT_FILE={Path.Combine(into, "authority.pem")}");
+            Console.Out.WriteLine(
+                $"for the verbs: export SSL_CERT_FILE={Path.Combine(outputDirectory, "authority.pem")}"
+            );
         });
-        return verb;
+        return command;
     }
 
-    private static readonly System.Buffers.SearchValues<char> Allowed = System.Buffers.SearchValues.Create(
+    private static readonly System.Buffers.SearchValues<char> AllowedNameChars = System.Buffers.SearchValues.Create(
         "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-"
     );
 
-    private static X509Certificate2 AuthorityIn(string directory)
+    private static X509Certificate2 LoadOrCreateCa(string directory)
     {
         var (certificate, key) = (Path.Combine(directory, "authority.pem"), Path.Combine(directory, "authority.key"));
         if (File.Exists(certificate) && File.Exists(key))
@@ -131,8 +139,8 @@ internal static class CertsCommand
             return X509Certificate2.CreateFromPemFile(certificate, key);
         }
 
-        using var pair = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        var request = new CertificateRequest("CN=Ordo development authority", pair, HashAlgorithmName.SHA256);
+        using var keyPair = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        var request = new CertificateRequest("CN=Ordo development authority", keyPair, HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(
             new X509BasicConstraintsExtension(
                 certificateAuthority: true,
@@ -145,20 +153,25 @@ internal static class CertsCommand
             new X509KeyUsageExtension(X509KeyUsageFlags.KeyCertSign | X509KeyUsageFlags.CrlSign, critical: true)
         );
         request.CertificateExtensions.Add(new X509SubjectKeyIdentifierExtension(request.PublicKey, critical: false));
-        var authority = request.CreateSelfSigned(
+        var ca = request.CreateSelfSigned(
             DateTimeOffset.UtcNow.AddHours(-1),
-            DateTimeOffset.UtcNow.AddDays(AuthorityDays)
+            DateTimeOffset.UtcNow.AddDays(CaValidityDays)
         );
-        Write(key, pair.ExportPkcs8PrivateKeyPem(), isSecret: true);
-        Write(certificate, authority.ExportCertificatePem(), isSecret: false);
-        return authority;
+        WritePemFile(key, keyPair.ExportPkcs8PrivateKeyPem(), isSecret: true);
+        WritePemFile(certificate, ca.ExportCertificatePem(), isSecret: false);
+        return ca;
     }
 
     /// <param name="hosts">Of a member; none for a user.</param>
-    private static void Certify(X509Certificate2 authority, string directory, string name, IReadOnlyList<string> hosts)
+    private static void IssueCertificate(
+        X509Certificate2 ca,
+        string directory,
+        string name,
+        IReadOnlyList<string> hosts
+    )
     {
-        using var pair = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        var request = new CertificateRequest($"CN={name}", pair, HashAlgorithmName.SHA256);
+        using var keyPair = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        var request = new CertificateRequest($"CN={name}", keyPair, HashAlgorithmName.SHA256);
         var names = new SubjectAlternativeNameBuilder();
         foreach (var host in hosts.Distinct())
         {
@@ -190,26 +203,29 @@ internal static class CertsCommand
         );
         request.CertificateExtensions.Add(
             new X509EnhancedKeyUsageExtension(
-                [new Oid(ForClients), .. hosts.Count > 0 ? [new Oid(ForServers)] : Array.Empty<Oid>()],
+                [new Oid(ClientAuthOid), .. hosts.Count > 0 ? [new Oid(ServerAuthOid)] : Array.Empty<Oid>()],
                 critical: false
             )
         );
         request.CertificateExtensions.Add(
             X509AuthorityKeyIdentifierExtension.CreateFromCertificate(
-                authority,
+                ca,
                 includeKeyIdentifier: true,
                 includeIssuerAndSerial: false
             )
         );
-        var (until, last) = (DateTimeOffset.UtcNow.AddDays(CertificateDays), new DateTimeOffset(authority.NotAfter));
+        var (notAfter, caNotAfter) = (
+            DateTimeOffset.UtcNow.AddDays(CertificateValidityDays),
+            new DateTimeOffset(ca.NotAfter)
+        );
         using var certificate = request.Create(
-            authority,
+            ca,
             hosts.Count > 0 ? DateTimeOffset.UtcNow.AddHours(-1) : WaitForNextSecond(),
-            until < last ? until : last,
+            notAfter < caNotAfter ? notAfter : caNotAfter,
             RandomNumberGenerator.GetBytes(16)
         );
-        Write(Path.Combine(directory, $"{name}.key"), pair.ExportPkcs8PrivateKeyPem(), isSecret: true);
-        Write(Path.Combine(directory, $"{name}.pem"), certificate.ExportCertificatePem(), isSecret: false);
+        WritePemFile(Path.Combine(directory, $"{name}.key"), keyPair.ExportPkcs8PrivateKeyPem(), isSecret: true);
+        WritePemFile(Path.Combine(directory, $"{name}.pem"), certificate.ExportCertificatePem(), isSecret: false);
     }
 
     /// <summary>Returns the start of validity for a user's certificate, once that time has come.</summary>
@@ -229,10 +245,10 @@ internal static class CertsCommand
     }
 
     /// <summary>Writes a file whole; a member that reads it again never sees half of it.</summary>
-    private static void Write(string path, string pem, bool isSecret)
+    private static void WritePemFile(string path, string pem, bool isSecret)
     {
-        var fresh = path + ".new";
-        File.Delete(fresh);
+        var tempPath = path + ".new";
+        File.Delete(tempPath);
         var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write };
         if (!OperatingSystem.IsWindows())
         {
@@ -241,11 +257,11 @@ internal static class CertsCommand
                 : UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead | UnixFileMode.OtherRead;
         }
 
-        using (var file = new StreamWriter(fresh, options))
+        using (var file = new StreamWriter(tempPath, options))
         {
             file.WriteLine(pem);
         }
 
-        File.Move(fresh, path, overwrite: true);
+        File.Move(tempPath, path, overwrite: true);
     }
 }

@@ -12,18 +12,18 @@ internal static class ClientCommand
 {
     private const string Prompt = "Type 'get' to trigger get_id() or 'quit' to exit: ";
 
-    public static Verb Create()
+    public static CliCommand Create()
     {
         var sequence = new Option<string>("--sequence")
         {
             Description = "The sequence that the ids come from.",
             HelpName = "NAME",
-            CustomParser = VerbOptions.Checked(NameArgument.CheckSequence),
+            CustomParser = CliOptions.CreateValidatingParser(NameArgument.ValidateSequenceName),
             DefaultValueFactory = _ => "default",
         };
         var servers = ServerOption.Create();
-        var json = VerbOptions.Json();
-        var verb = new Verb(
+        var json = CliOptions.JsonOption();
+        var command = new CliCommand(
             "client",
             "Asks for one id at a time, as typed: 'get' or 'quit'. Each sends a key of its own, so that it counts once although it is sent again when an answer is lost.",
             "ordo client",
@@ -34,16 +34,16 @@ internal static class ClientCommand
             servers,
             json,
         };
-        verb.SetAction(parsed =>
+        command.SetAction(parsed =>
             RunAsync(
-                parsed.ServersOf(servers),
+                parsed.GetServers(servers),
                 parsed.GetRequiredValue(sequence),
                 parsed.GetValue(json),
                 StandardInput.Reader,
                 Console.Out
             )
         );
-        return verb;
+        return command;
     }
 
     private static async Task<int> RunAsync(
@@ -71,18 +71,18 @@ internal static class ClientCommand
 
             try
             {
-                var key = ApiRequest.OwnKey();
-                var taken = new TakenIds(sequence, await client.NextAsync(sequence, count: 1, key), key);
-                output.WriteLine(json ? taken.Json() : $"Received id: {taken.Ids.First}");
+                var key = ApiRequest.NewIdempotencyKey();
+                var issued = new IssuedIds(sequence, await client.NextAsync(sequence, count: 1, key), key);
+                output.WriteLine(json ? issued.ToJson() : $"Received id: {issued.Ids.First}");
             }
             catch (CommandException failure)
             {
                 // The user is still there and may ask again.
-                ErrorLine.Tell(failure.Message);
+                StandardError.WriteLine(failure.Message);
                 failed = true;
             }
         }
 
-        return failed ? CommandException.Failed : 0;
+        return failed ? CommandException.FailureExitCode : 0;
     }
 }

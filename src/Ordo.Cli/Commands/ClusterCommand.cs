@@ -15,13 +15,13 @@ internal static class ClusterCommand
     /// <summary>
     /// How long a leader may be missing before that is shown: several usual elections, or the start of a member.
     /// </summary>
-    private static readonly TimeSpan ElectionPatience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan LeaderWaitTimeout = TimeSpan.FromSeconds(2);
 
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
 
-    public static Verb Create()
+    public static CliCommand Create()
     {
-        var verb = new Verb(
+        var command = new CliCommand(
             "cluster",
             "Tells about the cluster, and changes who takes part and who leads.",
             "ordo cluster status",
@@ -30,22 +30,22 @@ internal static class ClusterCommand
         {
             CreateStatus(),
             QuotasCommand.Create(),
-            CreateTransfer(),
+            CreateTransferLeader(),
             RestoreCommand.CreateRecover(),
         };
-        foreach (var change in MemberVerbs.Create())
+        foreach (var subcommand in MembershipCommands.Create())
         {
-            verb.Add(change);
+            command.Add(subcommand);
         }
 
-        return verb;
+        return command;
     }
 
-    private static Verb CreateStatus()
+    private static CliCommand CreateStatus()
     {
         var servers = ServerOption.Create();
-        var json = VerbOptions.Json();
-        var verb = new Verb(
+        var json = CliOptions.JsonOption();
+        var command = new CliCommand(
             "status",
             "Shows the members, their roles and how far each is.",
             "ordo cluster status",
@@ -55,32 +55,32 @@ internal static class ClusterCommand
             servers,
             json,
         };
-        verb.SetAction(parsed =>
+        command.SetAction(parsed =>
         {
-            var cluster = Ask(parsed.ServersOf(servers), ElectionPatience);
+            var cluster = FetchStatus(parsed.GetServers(servers), LeaderWaitTimeout);
             if (parsed.GetValue(json))
             {
                 Console.Out.WriteLine(cluster.GetRawText());
             }
             else
             {
-                Show(cluster);
+                PrintStatus(cluster);
             }
         });
-        return verb;
+        return command;
     }
 
-    private static Verb CreateTransfer()
+    private static CliCommand CreateTransferLeader()
     {
         var servers = ServerOption.Create();
-        var member = VerbOptions.NumberArgument(
+        var member = CliOptions.NumberArgument(
             "ID",
             "Who is to lead; whoever suits best when it is not given.",
             1,
             ClusterFile.MaxMembers
         );
         member.Arity = ArgumentArity.ZeroOrOne;
-        var verb = new Verb(
+        var command = new CliCommand(
             "transfer-leader",
             "Has another member lead, before you stop the leader for example.",
             "ordo cluster transfer-leader",
@@ -90,20 +90,20 @@ internal static class ClusterCommand
             member,
             servers,
         };
-        verb.SetAction(parsed =>
+        command.SetAction(parsed =>
         {
-            var to = parsed.GetValue(member);
-            var answer = parsed
-                .Client(servers)
+            var targetId = parsed.GetValue(member);
+            var response = parsed
+                .CreateClient(servers)
                 .Send(
                     new ApiRequest("POST", "/v1/cluster/transfer-leader")
                     {
-                        Body = to == 0 ? "{}" : $$"""{"to":{{to}}}""",
+                        Body = targetId == 0 ? "{}" : $$"""{"to":{{targetId}}}""",
                     }
                 );
-            Console.Out.WriteLine($"member {answer.Text("leader")} leads");
+            Console.Out.WriteLine($"member {response.GetDisplayText("leader")} leads");
         });
-        return verb;
+        return command;
     }
 
     /// <summary>
@@ -112,61 +112,66 @@ internal static class ClusterCommand
     /// <remarks>
     /// A member that has just started, or lost its leader a moment ago, may take sound ones for unreachable.
     /// </remarks>
-    internal static JsonElement Ask(IReadOnlyList<ApiServer> servers, TimeSpan patience)
+    internal static JsonElement FetchStatus(IReadOnlyList<ApiServer> servers, TimeSpan timeout)
     {
-        var started = Stopwatch.GetTimestamp();
+        var startedAt = Stopwatch.GetTimestamp();
         while (true)
         {
-            var views = new List<JsonElement>();
-            for (var first = 0; first < servers.Count && !(views.Count > 0 && Missing(views[^1]) == 0); first++)
+            var statuses = new List<JsonElement>();
+            for (
+                var first = 0;
+                first < servers.Count && !(statuses.Count > 0 && ComputeUncertaintyScore(statuses[^1]) == 0);
+                first++
+            )
             {
-                views.Add(
+                statuses.Add(
                     new ApiClient([.. servers.Skip(first), .. servers.Take(first)]).Send(
                         new ApiRequest("GET", "/v1/cluster")
                     )
                 );
             }
 
-            var best = views.MinBy(Missing);
-            if (HasLeader(best) || Stopwatch.GetElapsedTime(started) >= patience)
+            var best = statuses.MinBy(ComputeUncertaintyScore);
+            if (HasLeader(best) || Stopwatch.GetElapsedTime(startedAt) >= timeout)
             {
                 return best;
             }
 
-            Thread.Sleep(Pause);
+            Thread.Sleep(PollInterval);
         }
     }
 
-    private static bool HasLeader(JsonElement cluster) => cluster.Text("leader") != "-";
+    private static bool HasLeader(JsonElement cluster) => cluster.GetDisplayText("leader") != "-";
 
     /// <summary>
     /// How much a member misses: others that it does not hear of, and more than all of them the leader.
     /// </summary>
-    private static int Missing(JsonElement cluster) =>
-        cluster.List("members").Count(member => member.Text("role") is "unreachable" or "joining")
-        + (HasLeader(cluster) ? 0 : 1 + cluster.List("members").Count());
+    private static int ComputeUncertaintyScore(JsonElement cluster) =>
+        cluster.GetArrayItems("members").Count(member => member.GetDisplayText("role") is "unreachable" or "joining")
+        + (HasLeader(cluster) ? 0 : 1 + cluster.GetArrayItems("members").Count());
 
-    private static void Show(JsonElement cluster)
+    private static void PrintStatus(JsonElement cluster)
     {
-        var leader = cluster.Text("leader");
+        var leader = cluster.GetDisplayText("leader");
         Console.Out.WriteLine(
             leader == "-" ? "no leader is known"
-            : cluster.List("members").All(member => member.Text("id") != leader) ? "the order comes from etcd"
-            : $"leader: member {leader}, term {cluster.Text("term")}"
+            : cluster.GetArrayItems("members").All(member => member.GetDisplayText("id") != leader)
+                ? "the order comes from etcd"
+            : $"leader: member {leader}, term {cluster.GetDisplayText("term")}"
         );
-        var newest = cluster.List("members").Max(member => member.GetProperty("applied").GetInt64());
+        var maxApplied = cluster.GetArrayItems("members").Max(member => member.GetProperty("applied").GetInt64());
         var table = new TextTable("member", "role", "voter", "applied", "behind", "version", "address");
-        foreach (var member in cluster.List("members"))
+        foreach (var member in cluster.GetArrayItems("members"))
         {
-            var voter = member.Text("voter") == "True" ? "yes" : "no";
-            table.Add(
-                member.Text("id"),
-                member.Text("role"),
+            var voter = member.GetDisplayText("voter") == "True" ? "yes" : "no";
+            table.AddRow(
+                member.GetDisplayText("id"),
+                member.GetDisplayText("role"),
                 voter,
-                member.Text("applied"),
-                $"{newest - member.GetProperty("applied").GetInt64()}",
-                ShortOf(member.Text("version")),
-                member.Text("address")
+                member.GetDisplayText("applied"),
+                $"{maxApplied - member.GetProperty("applied").GetInt64()}",
+                ShortenVersion(member.GetDisplayText("version")),
+                member.GetDisplayText("address")
             );
         }
 
@@ -174,7 +179,7 @@ internal static class ClusterCommand
     }
 
     /// <summary>A version with the beginning of its commit, as people name it. Members of before say none.</summary>
-    private static string ShortOf(string version) =>
+    private static string ShortenVersion(string version) =>
         version.Split('+') is [var number, { Length: > 7 } commit] ? $"{number}+{commit[..7]}"
         : version.Length == 0 ? "-"
         : version;

@@ -12,7 +12,7 @@ internal static class CompletionCommand
     private static readonly string[] Shells = ["bash", "zsh", "pwsh"];
 
     /// <summary>Words before options, and options when no word fits; what only Windows types is left out.</summary>
-    private const string Bash = """
+    private const string BashScript = """
         # Completes ordo in bash:  source <(ordo completion bash)
         _ordo() {
           local line=${COMP_LINE:0:COMP_POINT} word=${COMP_WORDS[COMP_CWORD]} known words
@@ -24,7 +24,7 @@ internal static class CompletionCommand
         """;
 
     /// <summary>The same; zsh loads its completion only when a line of its configuration asks for it.</summary>
-    private const string Zsh = """
+    private const string ZshScript = """
         # Completes ordo in zsh:  source <(ordo completion zsh)
         (( $+functions[compdef] )) || { autoload -Uz compinit && compinit; }
         _ordo() {
@@ -39,7 +39,7 @@ internal static class CompletionCommand
     /// <summary>
     /// The position counts from the first thing typed, which may be another command. No test tries this script.
     /// </summary>
-    private const string PowerShell = """
+    private const string PowerShellScript = """
         # Completes ordo in PowerShell:  ordo completion pwsh | Out-String | Invoke-Expression
         Register-ArgumentCompleter -Native -CommandName ordo -ScriptBlock {
             param($word, $command, $position)
@@ -51,18 +51,18 @@ internal static class CompletionCommand
         }
         """;
 
-    public static Verb Create()
+    public static CliCommand Create()
     {
         var shell = new Argument<string>("shell")
         {
             Description = "Which shell the script is for.",
             HelpName = string.Join('|', Shells),
-            CustomParser = VerbOptions.Checked(name =>
+            CustomParser = CliOptions.CreateValidatingParser(name =>
                 Shells.Contains(name) ? null : $"The shell must be {string.Join(" or ", Shells)}, not '{name}'"
             ),
         };
         shell.CompletionSources.Add(Shells);
-        var verb = new Verb(
+        var command = new CliCommand(
             "completion",
             "Prints a script that completes verbs and options of ordo in a shell.",
             "source <(ordo completion bash)",
@@ -72,17 +72,17 @@ internal static class CompletionCommand
         {
             shell,
         };
-        verb.SetAction(parsed =>
+        command.SetAction(parsed =>
         {
             Console.Out.WriteLine(
                 parsed.GetRequiredValue(shell) switch
                 {
-                    "bash" => Bash,
-                    "zsh" => Zsh,
-                    _ => PowerShell,
+                    "bash" => BashScript,
+                    "zsh" => ZshScript,
+                    _ => PowerShellScript,
                 }
             );
         });
-        return verb;
+        return command;
     }
 }

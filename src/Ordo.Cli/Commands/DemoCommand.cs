@@ -8,17 +8,22 @@ namespace Ordo.Cli.Commands;
 /// <summary><c>ordo demo</c>: a leader is killed before the eyes of whoever looks, and no id is lost.</summary>
 internal static class DemoCommand
 {
-    public static Verb Create()
+    public static CliCommand Create()
     {
-        var kills = VerbOptions.Number("--kills", "How often the leader is killed; 3 when it is not given.", 0, 1000);
-        var seconds = VerbOptions.Seconds(
+        var kills = CliOptions.NumberOption(
+            "--kills",
+            "How often the leader is killed; 3 when it is not given.",
+            0,
+            1000
+        );
+        var seconds = CliOptions.SecondsOption(
             "--seconds",
             "How long ids run before each kill and after the last; 3 when it is not given.",
             0.1,
             600
         );
-        var json = VerbOptions.Json();
-        var verb = new Verb(
+        var json = CliOptions.JsonOption();
+        var command = new CliCommand(
             "demo",
             "Shows what happens when a leader dies: a cluster of three processes in a temporary directory gives ids, its leader is killed, the gap is measured, the member comes back.",
             "ordo demo",
@@ -30,7 +35,7 @@ internal static class DemoCommand
             seconds,
             json,
         };
-        verb.SetAction(async parsed =>
+        command.SetAction(async parsed =>
         {
             var plan = new DemoPlan(
                 (int)(parsed.GetValue(kills) ?? 3),
@@ -38,13 +43,13 @@ internal static class DemoCommand
             );
             return await RunAsync(plan, parsed.GetValue(json));
         });
-        return verb;
+        return command;
     }
 
     private static async Task<int> RunAsync(DemoPlan plan, bool json)
     {
-        using var stop = new StopSignals();
-        using var directory = TemporaryDirectory.Create(parent: null, mustBeDisk: false);
+        using var stop = new ShutdownSignals();
+        using var directory = TemporaryDirectory.Create(parent: null, requireDisk: false);
         DemoResult result;
         try
         {
@@ -59,34 +64,36 @@ internal static class DemoCommand
             throw new CommandException("Stopped before the members ran: nothing is left of what was started.");
         }
 
-        Console.Out.WriteLine(json ? Json(result) : Text(result));
-        return result.Fault is null ? 0 : throw new CommandException($"An id was lost or doubled: {result.Fault}.");
+        Console.Out.WriteLine(json ? FormatJson(result) : FormatText(result));
+        return result.Violation is null
+            ? 0
+            : throw new CommandException($"An id was lost or doubled: {result.Violation}.");
     }
 
-    private static string Text(DemoResult result)
+    private static string FormatText(DemoResult result)
     {
-        var gaps =
+        var failoverSummary =
             result.Kills.Count == 0
                 ? "nobody was killed"
-                : $"gaps of {string.Join(", ", result.Kills.Select(kill => $"{kill.Gap.TotalMilliseconds:F0}"))} ms, longest wait of a caller {result.Kills.Max(kill => kill.Wait).TotalMilliseconds:F0} ms";
-        return result.Fault is null
-            ? $"{result.Ids} ids given, none lost, none doubled; {gaps}"
-            : $"{result.Ids} ids given; {gaps}";
+                : $"gaps of {string.Join(", ", result.Kills.Select(kill => $"{kill.FailoverTime.TotalMilliseconds:F0}"))} ms, longest wait of a caller {result.Kills.Max(kill => kill.LongestWait).TotalMilliseconds:F0} ms";
+        return result.Violation is null
+            ? $"{result.IdCount} ids given, none lost, none doubled; {failoverSummary}"
+            : $"{result.IdCount} ids given; {failoverSummary}";
     }
 
-    private static string Json(DemoResult result) =>
+    private static string FormatJson(DemoResult result) =>
         JsonSerializer.Serialize(
             new
             {
-                ids = result.Ids,
-                fault = result.Fault,
+                ids = result.IdCount,
+                fault = result.Violation,
                 kills = result.Kills.Select(kill => new
                 {
-                    member = kill.Member,
-                    gapMs = Math.Round(kill.Gap.TotalMilliseconds, 1),
-                    longestWaitMs = Math.Round(kill.Wait.TotalMilliseconds, 1),
-                    leader = kill.Leader,
-                    readyMs = Math.Round(kill.Ready.TotalMilliseconds, 1),
+                    member = kill.KilledMemberId,
+                    gapMs = Math.Round(kill.FailoverTime.TotalMilliseconds, 1),
+                    longestWaitMs = Math.Round(kill.LongestWait.TotalMilliseconds, 1),
+                    leader = kill.NewLeaderId,
+                    readyMs = Math.Round(kill.RecoveryTime.TotalMilliseconds, 1),
                 }),
             }
         );

@@ -19,11 +19,11 @@ internal static class LabCommand
     /// <summary>
     /// The page asks no other host for anything, and runs no other script than its own and the members' WebAssembly.
     /// </summary>
-    private const string Policy =
+    private const string ContentSecurityPolicy =
         "default-src 'none'; script-src 'self' 'wasm-unsafe-eval'; worker-src 'self'; connect-src 'self'; style-src 'self'; img-src 'self' blob: data:; "
         + "base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
 
-    public static Verb Create()
+    public static CliCommand Create()
     {
         var folder = new Argument<string?>("folder")
         {
@@ -32,13 +32,13 @@ internal static class LabCommand
                 "Where lab.zip of the release was unpacked. Not needed beside the sources: the page is built from them.",
             HelpName = "FOLDER",
         };
-        var port = VerbOptions.Number(
+        var port = CliOptions.NumberOption(
             "--port",
             $"The port of the page on this machine; {DefaultPort} when it is not given.",
             1,
             HostAndPort.MaxPort
         );
-        var verb = new Verb(
+        var command = new CliCommand(
             "lab",
             "Serves a page in which a whole cluster runs in your browser: look at its messages, kill members, cut lines, go back in time.",
             "ordo lab",
@@ -49,22 +49,22 @@ internal static class LabCommand
             folder,
             port,
         };
-        verb.SetAction(parsed => RunAsync(parsed.GetValue(folder), (int)(parsed.GetValue(port) ?? DefaultPort)));
-        return verb;
+        command.SetAction(parsed => RunAsync(parsed.GetValue(folder), (int)(parsed.GetValue(port) ?? DefaultPort)));
+        return command;
     }
 
     private static async Task<int> RunAsync(string? folder, int port)
     {
-        using var stop = new StopSignals();
+        using var stop = new ShutdownSignals();
         try
         {
-            using var page = await LabPage.FindAsync(folder, stop.Token);
+            using var page = await LabPage.FindOrBuildAsync(folder, stop.Token);
             using var files = new PhysicalFileProvider(page.Folder);
             await using var app = CreateServer(port);
             app.Use(
                 async (context, next) =>
                 {
-                    await page.CompleteAsync(context.Request.Path, stop.Token);
+                    await page.BuildInjectedBugOnDemandAsync(context.Request.Path, stop.Token);
                     await next(context);
                 }
             );
@@ -72,7 +72,10 @@ internal static class LabCommand
                 new FileServerOptions
                 {
                     FileProvider = files,
-                    StaticFileOptions = { OnPrepareResponse = file => Head(file.Context.Response.Headers) },
+                    StaticFileOptions =
+                    {
+                        OnPrepareResponse = file => SetResponseHeaders(file.Context.Response.Headers),
+                    },
                 }
             );
             await app.StartAsync(stop.Token);
@@ -87,7 +90,7 @@ internal static class LabCommand
         return 0;
     }
 
-    /// <exception cref="PortException">The port cannot be listened on.</exception>
+    /// <exception cref="ListenException">The port cannot be listened on.</exception>
     private static WebApplication CreateServer(int port)
     {
         var address = new IPEndPoint(IPAddress.Loopback, port);
@@ -104,10 +107,10 @@ internal static class LabCommand
         return app;
     }
 
-    private static void Head(IHeaderDictionary headers)
+    private static void SetResponseHeaders(IHeaderDictionary headers)
     {
         headers.CacheControl = "no-cache"; // Another build has files of the same names.
-        headers.ContentSecurityPolicy = Policy;
+        headers.ContentSecurityPolicy = ContentSecurityPolicy;
         headers.XContentTypeOptions = "nosniff";
         headers["Referrer-Policy"] = "no-referrer";
     }

@@ -7,29 +7,29 @@ namespace Ordo.Cli.Commands;
 /// <summary>The argument that names a sequence, a topic, or a topic's reader.</summary>
 internal static class NameArgument
 {
-    public static Argument<string> OfSequence(string description) => Create("name", "sequence", description);
+    public static Argument<string> ForSequence(string description) => Create("name", "sequence", description);
 
-    public static Argument<string> OfTopic(string description) => Create("name", "topic", description);
+    public static Argument<string> ForTopic(string description) => Create("name", "topic", description);
 
-    public static Argument<string> OfUser(string description) => Create("user", "user", description);
+    public static Argument<string> ForUser(string description) => Create("user", "user", description);
 
-    public static Argument<string> OfReader(string description) => Create("reader", "reader", description);
+    public static Argument<string> ForConsumer(string description) => Create("reader", "reader", description);
 
     /// <summary>What is wrong with the name of a sequence, in one line; null when it can be asked for.</summary>
-    public static string? CheckSequence(string? name) => Check(name, "sequence");
+    public static string? ValidateSequenceName(string? name) => Validate(name, "sequence");
 
-    public static string? CheckReader(string? name) => Check(name, "reader");
+    public static string? ValidateConsumerName(string? name) => Validate(name, "reader");
 
-    private static string? Check(string? name, string of) =>
+    private static string? Validate(string? name, string kind) =>
         name is "." or ".." // Clients and servers take them out of every URL.
-            ? $"The {of} '{name}' cannot be asked for: that name cannot stand in a URL"
-            : SequenceName.Check(name, of);
+            ? $"The {kind} '{name}' cannot be asked for: that name cannot stand in a URL"
+            : SequenceName.Validate(name, kind);
 
-    private static Argument<string> Create(string called, string of, string description) =>
-        new(called)
+    private static Argument<string> Create(string argumentName, string kind, string description) =>
+        new(argumentName)
         {
             Description = description,
-            HelpName = called.ToUpperInvariant(),
-            CustomParser = VerbOptions.Checked(name => Check(name, of)),
+            HelpName = argumentName.ToUpperInvariant(),
+            CustomParser = CliOptions.CreateValidatingParser(name => Validate(name, kind)),
         };
 }

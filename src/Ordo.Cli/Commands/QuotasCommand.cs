@@ -8,11 +8,11 @@ namespace Ordo.Cli.Commands;
 /// <summary><c>ordo cluster quotas</c>: what the cluster and each user have used of their quotas.</summary>
 internal static class QuotasCommand
 {
-    public static Verb Create()
+    public static CliCommand Create()
     {
         var servers = ServerOption.Create();
-        var json = VerbOptions.Json();
-        var command = new Verb(
+        var json = CliOptions.JsonOption();
+        var command = new CliCommand(
             "quotas",
             "Shows how much of each quota the cluster and each user have used.",
             "ordo cluster quotas"
@@ -23,7 +23,7 @@ internal static class QuotasCommand
         };
         command.SetAction(parsed =>
         {
-            var response = parsed.Client(servers).Send(new ApiRequest("GET", "/v1/cluster/quotas"));
+            var response = parsed.CreateClient(servers).Send(new ApiRequest("GET", "/v1/cluster/quotas"));
             if (parsed.GetValue(json))
             {
                 Console.Out.WriteLine(response.GetRawText());
@@ -31,9 +31,9 @@ internal static class QuotasCommand
             }
 
             var table = new TextTable(["user", "resource", "count", "max count", "MiB", "max MiB"]);
-            foreach (var quota in response.List("quotas"))
+            foreach (var quota in response.GetArrayItems("quotas"))
             {
-                table.Add(CellsOf(quota));
+                table.AddRow(FormatRow(quota));
             }
 
             table.Write();
@@ -41,19 +41,20 @@ internal static class QuotasCommand
         return command;
     }
 
-    private static string[] CellsOf(JsonElement quota)
+    private static string[] FormatRow(JsonElement quota)
     {
-        var hasCount = quota.Text("resource") != "messages";
+        var hasCount = quota.GetDisplayText("resource") != "messages";
         return
         [
             quota.GetProperty("user").GetString() ?? "(cluster)",
-            quota.Text("resource"),
-            hasCount ? quota.Text("count") : "-",
-            hasCount ? quota.Text("maxCount") : "-",
-            Mebibytes(quota.Number("bytes")),
-            Mebibytes(quota.Number("maxBytes")),
+            quota.GetDisplayText("resource"),
+            hasCount ? quota.GetDisplayText("count") : "-",
+            hasCount ? quota.GetDisplayText("maxCount") : "-",
+            FormatMebibytes(quota.GetRequiredInt64("bytes")),
+            FormatMebibytes(quota.GetRequiredInt64("maxBytes")),
         ];
     }
 
-    private static string Mebibytes(long bytes) => (bytes / 1024.0 / 1024).ToString("F1", CultureInfo.InvariantCulture);
+    private static string FormatMebibytes(long bytes) =>
+        (bytes / 1024.0 / 1024).ToString("F1", CultureInfo.InvariantCulture);
 }

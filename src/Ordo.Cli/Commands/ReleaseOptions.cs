@@ -19,13 +19,13 @@ internal sealed class ReleaseOptions
         AllowMultipleArgumentsPerToken = false,
     };
 
-    private readonly Option<long?> _advance = VerbOptions.Number(
+    private readonly Option<long?> _advance = CliOptions.NumberOption(
         "--advance",
         "All others that the backup knows leave out so many ids.",
         1,
         long.MaxValue
     );
-    private readonly Option<bool> _asIs = new("--as-is")
+    private readonly Option<bool> _assumeComplete = new("--as-is")
     {
         Description = "Nothing was given since the backup: all others go on as it says.",
     };
@@ -53,51 +53,51 @@ internal sealed class ReleaseOptions
         AllowMultipleArgumentsPerToken = false,
     };
 
-    public void AddTo(Verb verb)
+    public void AddTo(CliCommand command)
     {
-        verb.Add(_above);
-        verb.Add(_neverUsed);
-        verb.Add(_advance);
-        verb.Add(_asIs);
-        verb.Add(_allowNewNames);
-        verb.Add(_allowNewPeriods);
+        command.Add(_above);
+        command.Add(_neverUsed);
+        command.Add(_advance);
+        command.Add(_assumeComplete);
+        command.Add(_allowNewNames);
+        command.Add(_allowNewPeriods);
     }
 
     /// <summary>What is to be released, single sequences first; empty when nothing was said.</summary>
     /// <exception cref="CommandException">Something of it makes no sense; the line says what.</exception>
-    public IReadOnlyList<ReleaseCommand> Of(ParseResult parsed)
+    public IReadOnlyList<ReleaseFenceCommand> Parse(ParseResult parsed)
     {
-        var (advance, asIs) = (parsed.GetValue(_advance), parsed.GetValue(_asIs));
-        if (advance is not null && asIs)
+        var (advance, assumeComplete) = (parsed.GetValue(_advance), parsed.GetValue(_assumeComplete));
+        if (advance is not null && assumeComplete)
         {
-            throw new CommandException("Give --advance or --as-is, not both.", CommandException.Usage);
+            throw new CommandException("Give --advance or --as-is, not both.", CommandException.UsageExitCode);
         }
 
         var releases = (parsed.GetValue(_above) ?? [])
-            .SelectMany(Read)
-            .GroupBy(last => last.Name, last => last.Number)
-            .Select(Release)
+            .SelectMany(ReadLastNumbers)
+            .GroupBy(entry => entry.Name, entry => entry.Number)
+            .Select(CreateRelease)
             .ToList();
 
         foreach (var name in parsed.GetValue(_neverUsed) ?? [])
         {
-            releases.Add(new ReleaseCommand(ValidName(name)) { NeverUsed = true });
+            releases.Add(new ReleaseFenceCommand(EnsureValidName(name)) { NeverUsed = true });
         }
 
         // These come after the last numbers, so that nothing is allowed as new before its number is stated.
         foreach (var name in parsed.GetValue(_allowNewPeriods) ?? [])
         {
-            releases.Add(new ReleaseCommand(ValidName(name)) { AllowNew = true });
+            releases.Add(new ReleaseFenceCommand(EnsureValidName(name)) { AllowNew = true });
         }
 
-        if (advance is not null || asIs)
+        if (advance is not null || assumeComplete)
         {
-            releases.Add(new ReleaseCommand("", Advance: advance ?? 0));
+            releases.Add(new ReleaseFenceCommand("", SkipCount: advance ?? 0));
         }
 
         if (parsed.GetValue(_allowNewNames))
         {
-            releases.Add(new ReleaseCommand("") { AllowNew = true });
+            releases.Add(new ReleaseFenceCommand("") { AllowNew = true });
         }
 
         return releases;
@@ -107,35 +107,37 @@ internal sealed class ReleaseOptions
     /// <param name="release">The release.</param>
     /// <param name="existed">Whether the sequence existed before. It matters only if a last ID was stated.</param>
     /// <param name="exists">Whether the sequence exists now. It matters only if a last ID was stated.</param>
-    public static string Describe(ReleaseCommand release, bool existed, bool exists) =>
+    public static string Describe(ReleaseFenceCommand release, bool existed, bool exists) =>
         release switch
         {
-            { Above: > 0 } when !exists =>
+            { LastUsedId: > 0 } when !exists =>
                 $"{release.Name} stays removed; to use it again, create it and then state its last ID again",
-            { Above: > 0 } when !existed =>
+            { LastUsedId: > 0 } when !existed =>
                 $"{release.Name} did not exist and was created with start 1, step 1 and no format; its next ID is "
-                    + $"{release.Above + 1}. For other settings, run 'ordo seq rm {release.Name}', create it with "
+                    + $"{release.LastUsedId + 1}. For other settings, run 'ordo seq rm {release.Name}', create it with "
                     + "'ordo seq create', and then release it again.",
             { AllowNew: true, Name: "" } => "new sequence names are allowed",
             { AllowNew: true } => $"new periods of {release.Name} are allowed",
-            { Numbers.Count: > 0 } =>
-                $"{release.Name} goes on above {string.Join(" and ", release.Numbers)}; this does not release "
+            { LastUsedNumbers.Count: > 0 } =>
+                $"{release.Name} goes on above {string.Join(" and ", release.LastUsedNumbers)}; this does not release "
                     + "its other periods, including future ones (see --allow-new-periods)",
             { Name.Length: > 0 } => $"{release.Name} goes on",
-            { Advance: > 0 } =>
+            { SkipCount: > 0 } =>
                 "all sequences of the backup go on, except those with a format and those that were already "
                     + "fenced in the backup; this does not allow new names (see --allow-new-names)",
             _ => "all sequences go on, except those that were already fenced in the backup",
         };
 
-    private static string ValidName(string name) =>
-        SequenceName.Check(name) is { } error ? throw new CommandException(error, CommandException.Usage) : name;
+    private static string EnsureValidName(string name) =>
+        SequenceName.Validate(name) is { } error
+            ? throw new CommandException(error, CommandException.UsageExitCode)
+            : name;
 
-    private static IEnumerable<(string Name, string Number)> Read(string text)
+    private static IEnumerable<(string Name, string Number)> ReadLastNumbers(string text)
     {
         if (text.Contains('=', StringComparison.Ordinal))
         {
-            return [ReadLine(text, "--above")];
+            return [ParseLine(text, "--above")];
         }
 
         try
@@ -143,47 +145,47 @@ internal sealed class ReleaseOptions
             return File.ReadLines(text)
                 .Select((line, number) => (Line: line.Trim(), Number: number + 1))
                 .Where(line => line.Line.Length > 0 && line.Line[0] != '#')
-                .Select(line => ReadLine(line.Line, $"'{text}' line {line.Number}"))
+                .Select(line => ParseLine(line.Line, $"'{text}' line {line.Number}"))
                 .ToList();
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
             throw new CommandException(
                 $"--above must be NAME=ID or a file with such lines, not '{text}'.",
-                CommandException.Usage
+                CommandException.UsageExitCode
             );
         }
     }
 
     /// <summary>Digits alone are an id, and the cluster knows whether they are a printed number. With a format there
     /// may be one of each period.</summary>
-    private static ReleaseCommand Release(IGrouping<string, string> last)
+    private static ReleaseFenceCommand CreateRelease(IGrouping<string, string> lastNumbers)
     {
         if (
-            !last.All(static number =>
+            !lastNumbers.All(static number =>
                 long.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out var id) && $"{id}" == number
             )
         )
         {
-            return new ReleaseCommand(last.Key) { Numbers = [.. last] };
+            return new ReleaseFenceCommand(lastNumbers.Key) { LastUsedNumbers = [.. lastNumbers] };
         }
 
-        return last.Count() == 1
-            ? new ReleaseCommand(last.Key, long.Parse(last.Single(), CultureInfo.InvariantCulture))
-            : throw new CommandException($"--above names '{last.Key}' twice.", CommandException.Usage);
+        return lastNumbers.Count() == 1
+            ? new ReleaseFenceCommand(lastNumbers.Key, long.Parse(lastNumbers.Single(), CultureInfo.InvariantCulture))
+            : throw new CommandException($"--above names '{lastNumbers.Key}' twice.", CommandException.UsageExitCode);
     }
 
-    private static (string Name, string Number) ReadLine(string line, string where)
+    private static (string Name, string Number) ParseLine(string line, string source)
     {
         var parts = line.Split(Separators, 2, StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
         return
             parts.Length == 2
             && parts[1].Any(char.IsAsciiDigit)
-            && new ReleaseCommand(parts[0]) { Numbers = [parts[1]] }.Check() is null
+            && new ReleaseFenceCommand(parts[0]) { LastUsedNumbers = [parts[1]] }.Validate() is null
             ? (parts[0], parts[1])
             : throw new CommandException(
-                $"{where} must be NAME=ID, the name of a sequence and its last id or number in use, not '{line}'.",
-                CommandException.Usage
+                $"{source} must be NAME=ID, the name of a sequence and its last id or number in use, not '{line}'.",
+                CommandException.UsageExitCode
             );
     }
 }

@@ -14,17 +14,25 @@ internal static partial class ReleaseWarning
     /// <summary>Compares a release that succeeded with the sequence as it is afterwards.</summary>
     /// <param name="lastId">The last ID of the sequence.</param>
     /// <param name="lastNumbers">The last printed number of each period. Empty for a sequence without a format.</param>
-    public static void WriteIfTooLow(ReleaseCommand release, long lastId, long step, IEnumerable<string?> lastNumbers)
+    public static void WriteIfTooLow(
+        ReleaseFenceCommand release,
+        long lastId,
+        long step,
+        IEnumerable<string?> lastNumbers
+    )
     {
-        var tooLow = release.Numbers.Except(lastNumbers).Where(number => !HasIdZero().IsMatch(number!)).ToList();
-        if (release.Above > 0 && release.Above <= lastId - step)
+        var tooLow = release
+            .LastUsedNumbers.Except(lastNumbers)
+            .Where(number => !ZeroIdRegex().IsMatch(number!))
+            .ToList();
+        if (release.LastUsedId > 0 && release.LastUsedId <= lastId - step)
         {
-            tooLow.Add($"{release.Above}");
+            tooLow.Add($"{release.LastUsedId}");
         }
 
         foreach (var number in tooLow)
         {
-            ErrorLine.Tell(
+            StandardError.WriteLine(
                 $"Warning: '{release.Name}' is already past {number}, so your records may be outdated. "
                     + "Check them before the next request, and state a higher number if one is in use."
             );
@@ -33,5 +41,5 @@ internal static partial class ReleaseWarning
 
     /// <summary>A number with the ID 0 states that its period has issued nothing.</summary>
     [GeneratedRegex(@"(^|\D)0+(\D|$)")]
-    private static partial Regex HasIdZero();
+    private static partial Regex ZeroIdRegex();
 }

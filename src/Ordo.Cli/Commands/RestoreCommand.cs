@@ -14,11 +14,11 @@ namespace Ordo.Cli.Commands;
 /// </summary>
 internal static class RestoreCommand
 {
-    public static Verb Create()
+    public static CliCommand Create()
     {
         var file = new Argument<string>("file") { Description = "What 'ordo backup' has written.", HelpName = "FILE" };
         return Create(
-            new Verb(
+            new CliCommand(
                 "restore",
                 "Makes a new cluster from a backup. Its sequences give no ids before you say from where on.",
                 "ordo restore ordo.backup --data ordo-restored",
@@ -36,7 +36,7 @@ internal static class RestoreCommand
     }
 
     /// <summary>For a cluster that has lost its majority for good.</summary>
-    public static Verb CreateRecover()
+    public static CliCommand CreateRecover()
     {
         var directory = new Argument<string>("directory")
         {
@@ -45,17 +45,17 @@ internal static class RestoreCommand
             HelpName = "DIR",
         };
         return Create(
-            new Verb(
+            new CliCommand(
                 "recover",
                 "Makes a new cluster from the data of one member, when a majority is lost for good.",
                 "ordo cluster recover ordo-data/member-2 --data ordo-recovered"
             ),
             directory,
-            MemberDirectory.Recover
+            MemberDirectory.RecoverState
         );
     }
 
-    private static Verb Create(Verb verb, Argument<string> source, Func<string, (Guid, OrdoState)> read)
+    private static CliCommand Create(CliCommand command, Argument<string> source, Func<string, (Guid, OrdoState)> read)
     {
         var data = new Option<string>("--data")
         {
@@ -65,13 +65,13 @@ internal static class RestoreCommand
             HelpName = "DIR",
             Required = true,
         };
-        var members = VerbOptions.Number(
+        var members = CliOptions.NumberOption(
             "--members",
             "How many members the new cluster gets; 3 when it is not given.",
             1,
             9
         );
-        var basePort = VerbOptions.Number(
+        var basePort = CliOptions.NumberOption(
             "--base-port",
             "Member i listens from this port + 10·i on; 7400 when it is not given.",
             1,
@@ -82,19 +82,19 @@ internal static class RestoreCommand
             Description = "The ordo.json of members that 'ordo serve' runs on machines of their own.",
             HelpName = "FILE",
         };
-        var member = VerbOptions.Number(
+        var member = CliOptions.NumberOption(
             "--member",
             "With --config: who begins; the first one when it is not given. The others start with empty directories.",
             1,
             ClusterFile.MaxMembers
         );
         var releases = new ReleaseOptions();
-        verb.Add(source);
-        Array.ForEach<Option>([data, members, basePort, config, member], verb.Add);
-        releases.AddTo(verb);
+        command.Add(source);
+        Array.ForEach<Option>([data, members, basePort, config, member], command.Add);
+        releases.AddTo(command);
         var users = new RestoreUserOptions();
-        users.AddTo(verb);
-        verb.SetAction(parsed =>
+        users.AddTo(command);
+        command.SetAction(parsed =>
         {
             var path = parsed.GetValue(config);
             if (
@@ -107,39 +107,39 @@ internal static class RestoreCommand
                     path is null
                         ? "--member goes with --config."
                         : "--config says how many members there are, and their ports: leave --members and --base-port out.",
-                    CommandException.Usage
+                    CommandException.UsageExitCode
                 );
             }
 
-            var said = releases.Of(parsed);
-            Restore(() => read(parsed.GetRequiredValue(source)), TargetOf, said, users.Parse(parsed));
+            var releaseCommands = releases.Parse(parsed);
+            Restore(() => read(parsed.GetRequiredValue(source)), CreateTarget, releaseCommands, users.Parse(parsed));
 
-            Target TargetOf() =>
+            RestoreTarget CreateTarget() =>
                 path is null
-                    ? Target.ForUp(
+                    ? RestoreTarget.ForUp(
                         parsed.GetRequiredValue(data),
                         (int)(parsed.GetValue(members) ?? 3),
                         (int)(parsed.GetValue(basePort) ?? ClusterFile.DefaultBasePort)
                     )
-                    : Target.ForServe(parsed.GetRequiredValue(data), path, (int?)parsed.GetValue(member));
+                    : RestoreTarget.ForServe(parsed.GetRequiredValue(data), path, (int?)parsed.GetValue(member));
         });
-        return verb;
+        return command;
     }
 
     private static void Restore(
         Func<(Guid Cluster, OrdoState State)> read,
-        Func<Target> to,
-        IReadOnlyList<ReleaseCommand> releases,
+        Func<RestoreTarget> createTarget,
+        IReadOnlyList<ReleaseFenceCommand> releases,
         RestoreUserOptions.UserChanges users
     )
     {
         try
         {
-            var target = to();
-            target.RefuseUnlessEmpty();
+            var target = createTarget();
+            target.EnsureEmpty();
             IReadOnlyList<string> unknownUsers = [];
             HashSet<string> missingNames = [];
-            var (from, state, roster) = target.Write(() =>
+            var (sourceClusterId, state, configuration) = target.Write(() =>
             {
                 var (cluster, backup) = read();
                 var now = DateTimeOffset.UtcNow;
@@ -147,19 +147,27 @@ internal static class RestoreCommand
                 missingNames.UnionWith(
                     releases.Select(release => release.Name).Where(name => !backup.Sequences.TryGet(name, out _))
                 );
-                var others = target.Cluster.Members.Select(member => member.Id).Where(id => id != target.Member);
-                var first = new MemberId(target.Member);
+                var others = target.Cluster.Members.Select(member => member.Id).Where(id => id != target.MemberId);
+                var first = new MemberId(target.MemberId);
                 return (
                     cluster,
                     backup,
-                    RestoredCluster.Begin(backup, first, others, target.IsSecure, releases, now, target.Carried)
+                    ClusterRestore.InitializeState(
+                        backup,
+                        first,
+                        others,
+                        target.IsSecure,
+                        releases,
+                        now,
+                        target.EtcdClusterName
+                    )
                 );
             });
-            var taken = DateTimeOffset.FromUnixTimeMilliseconds(state.TimeMs);
+            var backupTime = DateTimeOffset.FromUnixTimeMilliseconds(state.TimeMs);
             Console.Out.WriteLine(
-                $"restored cluster {from} as of {taken:yyyy-MM-dd HH:mm:ss} UTC as the new cluster {roster.Cluster}"
+                $"restored cluster {sourceClusterId} as of {backupTime:yyyy-MM-dd HH:mm:ss} UTC as the new cluster {configuration.ClusterId}"
             );
-            Console.Out.WriteLine($"run it: {target.Advice}");
+            Console.Out.WriteLine($"run it: {target.StartInstructions}");
             foreach (var release in releases)
             {
                 var exists = state.Sequences.TryGet(release.Name, out var sequence);
@@ -169,9 +177,9 @@ internal static class RestoreCommand
                     var periods = state.Registers.Describe(release.Name)?.Periods ?? [];
                     ReleaseWarning.WriteIfTooLow(
                         release,
-                        sequence.Last,
+                        sequence.LastId,
                         sequence.Step,
-                        periods.Select(period => period.LastText)
+                        periods.Select(period => period.LastFormattedNumber)
                     );
                 }
             }
@@ -202,78 +210,78 @@ internal static class RestoreCommand
     }
 
     /// <summary>Where the new cluster begins.</summary>
-    /// <param name="Data">The target directory. It must be empty or contain an interrupted restore.</param>
-    /// <param name="Own">The directory of the member that begins.</param>
+    /// <param name="DataDirectory">The target directory. It must be empty or contain an interrupted restore.</param>
+    /// <param name="MemberDataDirectory">The directory of the member that begins.</param>
     /// <param name="IsSecure">Whether its members have certificates for each other.</param>
-    /// <param name="Carried">
+    /// <param name="EtcdClusterName">
     /// The name of a cluster that an etcd orders for, which may be empty; null for others.
     /// </param>
-    /// <param name="Path">The <c>ordo.json</c> that is to be written; null for one that is there.</param>
-    private sealed record Target(
-        string Data,
+    /// <param name="ConfigPath">The <c>ordo.json</c> that is to be written; null for one that is there.</param>
+    private sealed record RestoreTarget(
+        string DataDirectory,
         ClusterFile Cluster,
-        int Member,
-        string Own,
+        int MemberId,
+        string MemberDataDirectory,
         bool IsSecure,
-        string? Carried,
-        string? Path,
-        string Advice
+        string? EtcdClusterName,
+        string? ConfigPath,
+        string StartInstructions
     )
     {
-        public static Target ForUp(string data, int members, int basePort)
+        public static RestoreTarget ForUp(string data, int members, int basePort)
         {
             var cluster = ClusterFile.Create(members, basePort);
             var path = System.IO.Path.Combine(System.IO.Path.GetFullPath(data), ClusterFile.FileName);
-            return new Target(
+            return new RestoreTarget(
                 data,
                 cluster,
                 cluster.Members[0].Id,
-                ClusterFile.DataDirectory(path, cluster.Members[0]),
+                ClusterFile.GetDataDirectory(path, cluster.Members[0]),
                 IsSecure: false,
-                Carried: null,
+                EtcdClusterName: null,
                 path,
                 $"ordo up --data {data}"
             );
         }
 
-        public static Target ForServe(string data, string config, int? member)
+        public static RestoreTarget ForServe(string data, string config, int? member)
         {
             var cluster = ClusterFile.Load(config);
             var first = member ?? cluster.Members[0].Id;
             var options = ServerConfiguration.Read(config, [new("member", $"{first}")]).ToOptions();
-            return new Target(
+            return new RestoreTarget(
                 data,
                 cluster,
                 first,
                 System.IO.Path.GetFullPath(data),
-                options.Tls.Authority.Length > 0,
-                options.Order == "etcd" ? options.ClusterName : null,
-                Path: null,
+                options.Tls.Ca.Length > 0,
+                options.Backend == "etcd" ? options.ClusterName : null,
+                ConfigPath: null,
                 $"ordo serve --config {config} --member {first} --data {data}; then the others, each with an "
                     + "empty directory and without --bootstrap"
             );
         }
 
-        public void RefuseUnlessEmpty()
+        public void EnsureEmpty()
         {
             // A newly formatted ext4 volume contains lost+found and nothing else.
-            if (!Directory.Exists(Data) || ContainsOnly(Data, "lost+found", StorageLock.FileName))
+            if (!Directory.Exists(DataDirectory) || ContainsOnly(DataDirectory, "lost+found", StorageLock.FileName))
             {
                 return;
             }
 
             // An interrupted restore can be repeated. The member's own directory is checked once it is locked.
-            var canRepeat = Path is null
-                ? PendingRestore.ExistsIn(Own)
-                : Directory.Exists(Own)
-                    && (PendingRestore.ExistsIn(Own) || !File.Exists(Path))
+            var canRepeat = ConfigPath is null
+                ? PendingRestore.ExistsIn(MemberDataDirectory)
+                : Directory.Exists(MemberDataDirectory)
+                    && (PendingRestore.ExistsIn(MemberDataDirectory) || !File.Exists(ConfigPath))
                     && Directory
-                        .EnumerateDirectories(Data)
+                        .EnumerateDirectories(DataDirectory)
                         .Select(System.IO.Path.GetFileName)
-                        .All(name => name == "lost+found" || name == System.IO.Path.GetFileName(Own));
+                        .All(name => name == "lost+found" || name == System.IO.Path.GetFileName(MemberDataDirectory));
             if (!canRepeat)
             {
-                throw new CommandException($"'{Data}' is in use. Give --data an empty directory.");
+                throw new CommandException($"'{DataDirectory}' is in use. Give --data an empty directory.");
             }
         }
 
@@ -282,23 +290,26 @@ internal static class RestoreCommand
         /// Reads the source and prepares the state. This can take long, so the directory is marked before it runs. If
         /// it fails, the directory is left as it was.
         /// </param>
-        public (Guid From, OrdoState State, Roster Roster) Write(
-            Func<(Guid From, OrdoState State, Roster Roster)> prepare
+        public (Guid SourceClusterId, OrdoState State, ClusterConfiguration Configuration) Write(
+            Func<(Guid SourceClusterId, OrdoState State, ClusterConfiguration Configuration)> prepare
         )
         {
-            var created = new[] { Own, System.IO.Path.GetFullPath(Data) }
+            var created = new[] { MemberDataDirectory, System.IO.Path.GetFullPath(DataDirectory) }
                 .Distinct()
                 .Where(path => !Directory.Exists(path))
                 .ToList();
-            using var restore = PendingRestore.Begin(PosixDisk.CreateDirectory(Own), Own);
+            using var restore = PendingRestore.Begin(
+                PosixDisk.CreateDirectory(MemberDataDirectory),
+                MemberDataDirectory
+            );
             try
             {
                 var prepared = prepare();
-                restore.Write(new MemberId(Member), prepared.Roster, prepared.State, prepared.From);
-                if (Path is not null)
+                restore.Write(new MemberId(MemberId), prepared.Configuration, prepared.State, prepared.SourceClusterId);
+                if (ConfigPath is not null)
                 {
-                    Cluster.Save(Path);
-                    new PosixDisk(Data).FlushDirectory();
+                    Cluster.Save(ConfigPath);
+                    new PosixDisk(DataDirectory).FlushDirectory();
                 }
 
                 restore.Complete();

@@ -34,7 +34,7 @@ internal static class RestoreReport
         if (newAdminToken is not null)
         {
             output.WriteLine(
-                $"All users were dropped. The token of the new user '{RestoreUserOptions.NewAdmin}' is shown only once:"
+                $"All users were dropped. The token of the new user '{RestoreUserOptions.NewAdminName}' is shown only once:"
             );
             output.WriteLine($"  {newAdminToken}");
             output.WriteLine("Certificates from before this restore identify no user. Issue new ones.");
@@ -54,7 +54,9 @@ internal static class RestoreReport
         output.WriteLine("These users are restored with their old tokens, even if they were revoked after the backup:");
         foreach (var user in users)
         {
-            var permissions = user.Rules.Select(rule => $"{rule.Right.ToString().ToLowerInvariant()} '{rule.Prefix}'");
+            var permissions = user.Rules.Select(rule =>
+                $"{rule.Permission.ToString().ToLowerInvariant()} '{rule.Prefix}'"
+            );
             output.WriteLine($"  {user.Name}: {string.Join(", ", permissions)}");
         }
 
@@ -76,8 +78,8 @@ internal static class RestoreReport
         output.WriteLine("These are fenced, and issue no numbers until you release them:");
         foreach (var fence in fences.Take(MaxFencesListed))
         {
-            var note = fence.State == FenceState.Inherited ? " (already fenced in the backup)" : "";
-            output.WriteLine($"  {Describe(fence, state)}{note}");
+            var suffix = fence.State == FenceState.Inherited ? " (already fenced in the backup)" : "";
+            output.WriteLine($"  {Describe(fence, state)}{suffix}");
         }
 
         if (fences.Count > MaxFencesListed)
@@ -104,7 +106,7 @@ internal static class RestoreReport
         }
 
         return fence.Period is { } period
-            ? $"{fence.Name}: period {register.Rule.NameOf(period)}"
+            ? $"{fence.Name}: period {register.Rule.GetPeriodName(period)}"
             : $"{fence.Name}: every period that the backup does not know";
     }
 }

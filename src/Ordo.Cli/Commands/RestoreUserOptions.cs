@@ -11,10 +11,10 @@ namespace Ordo.Cli.Commands;
 internal sealed class RestoreUserOptions
 {
     /// <summary>The user that replaces all others. A cluster without any user would be open to everyone.</summary>
-    public const string NewAdmin = "restore-admin";
+    public const string NewAdminName = "restore-admin";
 
-    /// <summary>The admin while an earlier <see cref="NewAdmin"/> is replaced. It has no token.</summary>
-    private const string InterimAdmin = "restore-interim-admin";
+    /// <summary>The admin while an earlier <see cref="NewAdminName"/> is replaced. It has no token.</summary>
+    private const string InterimAdminName = "restore-interim-admin";
 
     private const int TokenLength = 40;
 
@@ -27,13 +27,13 @@ internal sealed class RestoreUserOptions
 
     private readonly Option<bool> _dropAll = new("--drop-all-users")
     {
-        Description = $"Do not restore any user. Creates the admin '{NewAdmin}' instead, and prints its token.",
+        Description = $"Do not restore any user. Creates the admin '{NewAdminName}' instead, and prints its token.",
     };
 
-    public void AddTo(Verb verb)
+    public void AddTo(CliCommand command)
     {
-        verb.Add(_drop);
-        verb.Add(_dropAll);
+        command.Add(_drop);
+        command.Add(_dropAll);
     }
 
     /// <exception cref="CommandException">The options contradict each other, or a name is invalid.</exception>
@@ -43,12 +43,18 @@ internal sealed class RestoreUserOptions
         var dropAll = parsed.GetValue(_dropAll);
         if (dropAll && names.Count > 0)
         {
-            throw new CommandException("Give --drop-user or --drop-all-users, not both.", CommandException.Usage);
+            throw new CommandException(
+                "Give --drop-user or --drop-all-users, not both.",
+                CommandException.UsageExitCode
+            );
         }
 
-        if (names.Select(name => SequenceName.Check(name, of: "user")).FirstOrDefault(e => e is not null) is { } error)
+        if (
+            names.Select(name => SequenceName.Validate(name, subject: "user")).FirstOrDefault(e => e is not null) is
+            { } error
+        )
         {
-            throw new CommandException(error, CommandException.Usage);
+            throw new CommandException(error, CommandException.UsageExitCode);
         }
 
         return new UserChanges(
@@ -57,9 +63,9 @@ internal sealed class RestoreUserOptions
         );
     }
 
-    /// <param name="Dropped">The users that were named.</param>
+    /// <param name="DroppedUsers">The users that were named.</param>
     /// <param name="NewAdminToken">The token of the admin that replaces all users. Null if users are kept.</param>
-    internal sealed record UserChanges(IReadOnlyList<string> Dropped, string? NewAdminToken)
+    internal sealed record UserChanges(IReadOnlyList<string> DroppedUsers, string? NewAdminToken)
     {
         /// <summary>Makes these changes to the state of a backup.</summary>
         /// <remarks>
@@ -73,13 +79,13 @@ internal sealed class RestoreUserOptions
             if (NewAdminToken is not null)
             {
                 backup.RevokeCertificates(name: null, now.ToUnixTimeMilliseconds());
-                RestoredCluster.ChangeUsers(backup, ReplaceAll(users, NewAdminToken), now);
+                ClusterRestore.ChangeUsers(backup, ReplaceAll(users, NewAdminToken), now);
                 return [];
             }
 
-            var unknown = Dropped.Except(users.Select(user => user.Name)).ToList();
+            var unknown = DroppedUsers.Except(users.Select(user => user.Name)).ToList();
             unknown.ForEach(name => backup.RevokeCertificates(name, now.ToUnixTimeMilliseconds()));
-            RestoredCluster.ChangeUsers(backup, Dropped.Except(unknown).Select(Drop), now);
+            ClusterRestore.ChangeUsers(backup, DroppedUsers.Except(unknown).Select(Drop), now);
             return unknown;
         }
 
@@ -91,15 +97,15 @@ internal sealed class RestoreUserOptions
             var digest = SHA256.HashData(Encoding.UTF8.GetBytes(token));
             var lastAdmin = users.FirstOrDefault(user => user.IsAdmin)?.Name;
             var commands = users.Select(user => user.Name).Where(name => name != lastAdmin).Select(Drop).ToList();
-            if (lastAdmin == NewAdmin)
+            if (lastAdmin == NewAdminName)
             {
                 // The user from an earlier restore is dropped, too. An update would leave its certificates valid.
-                commands.Add(AddAdmin(InterimAdmin, digest: default));
-                commands.Add(Drop(NewAdmin));
-                lastAdmin = InterimAdmin;
+                commands.Add(AddAdmin(InterimAdminName, digest: default));
+                commands.Add(Drop(NewAdminName));
+                lastAdmin = InterimAdminName;
             }
 
-            commands.Add(AddAdmin(NewAdmin, digest));
+            commands.Add(AddAdmin(NewAdminName, digest));
             if (lastAdmin is not null)
             {
                 commands.Add(Drop(lastAdmin));
@@ -109,8 +115,8 @@ internal sealed class RestoreUserOptions
         }
 
         private static SetAccessCommand AddAdmin(string name, ReadOnlyMemory<byte> digest) =>
-            new(name, digest, [new AccessRule(Right.Admin, "")]);
+            new(name, digest, [new AccessRule(Permission.Admin, "")]);
 
-        private static SetAccessCommand Drop(string name) => new(name, Digest: default, Rules: []);
+        private static SetAccessCommand Drop(string name) => new(name, TokenHash: default, Rules: []);
     }
 }

@@ -10,51 +10,59 @@ namespace Ordo.Cli.Commands;
 /// <summary><c>ordo seq</c>: lists, creates, shows, changes and removes sequences.</summary>
 internal static class SeqCommand
 {
-    private const int Created = 201; // The status of a new sequence, and not of one that was there just so.
+    private const int CreatedStatusCode = 201; // The status of a new sequence, and not of one that was there just so.
 
-    public static Verb Create() =>
+    public static CliCommand Create() =>
         new("seq", "Lists, creates, shows, changes and removes sequences.", "ordo seq ls", "ordo seq show invoices")
         {
-            CreateLs(),
-            CreateCreate(),
+            CreateList(),
+            CreateCreateCommand(),
             CreateShow(),
             CreateSet(),
             CreateRelease(),
-            CreateRm(),
-            RegisterVerbs.CreateRegister(),
-            RegisterVerbs.CreateVoid(),
-            RegisterVerbs.CreateClose(),
-            RegisterVerbs.CreateCheck(),
+            CreateRemove(),
+            RegisterCommands.CreateRegister(),
+            RegisterCommands.CreateVoid(),
+            RegisterCommands.CreateClose(),
+            RegisterCommands.CreateCheck(),
         };
 
-    private static Verb CreateLs()
+    private static CliCommand CreateList()
     {
         var servers = ServerOption.Create();
-        var json = VerbOptions.Json();
-        var verb = new Verb("ls", "Lists all sequences.", "ordo seq ls", "ordo seq ls --json") { servers, json };
-        verb.SetAction(parsed =>
+        var json = CliOptions.JsonOption();
+        var command = new CliCommand("ls", "Lists all sequences.", "ordo seq ls", "ordo seq ls --json")
         {
-            var answer = parsed.Client(servers).Send(new ApiRequest("GET", "/v1/sequences"));
+            servers,
+            json,
+        };
+        command.SetAction(parsed =>
+        {
+            var response = parsed.CreateClient(servers).Send(new ApiRequest("GET", "/v1/sequences"));
             if (parsed.GetValue(json))
             {
-                Console.Out.WriteLine(answer.GetRawText());
+                Console.Out.WriteLine(response.GetRawText());
                 return;
             }
 
             var table = new TextTable("name", "last", "step");
-            foreach (var sequence in answer.List("sequences"))
+            foreach (var sequence in response.GetArrayItems("sequences"))
             {
-                table.Add(sequence.Text("name"), sequence.Text("last"), sequence.Text("step"));
+                table.AddRow(
+                    sequence.GetDisplayText("name"),
+                    sequence.GetDisplayText("last"),
+                    sequence.GetDisplayText("step")
+                );
             }
 
             table.Write();
         });
-        return verb;
+        return command;
     }
 
-    private static Verb CreateCreate()
+    private static CliCommand CreateCreateCommand()
     {
-        var name = Name();
+        var name = CreateNameArgument();
         var start = new Option<string[]>("--start")
         {
             Description =
@@ -62,14 +70,14 @@ internal static class SeqCommand
             HelpName = "N|PERIOD=N",
             AllowMultipleArgumentsPerToken = false,
         };
-        var step = VerbOptions.Number(
+        var step = CliOptions.NumberOption(
             "--step",
             "How far the next id is from the one before; 1 when it is not given.",
             1,
             SequenceRules.MaxStep
         );
-        var retention = KeptFor.OfKeys("How long keys are kept; 7 days when it is not given.");
-        var format = Format(
+        var retention = DurationOption.ForKeyRetention("How long keys are kept; 7 days when it is not given.");
+        var format = CreateFormatOption(
             "How its numbers are printed, each with a line in a register: {id} or {id:00000}, {yyyy}, {yy}, {MM}, {dd}, {end:yyyy}, {end:yy}."
         );
         var period = new Option<string>("--period")
@@ -77,7 +85,7 @@ internal static class SeqCommand
             Description = "When numbers with a format start again: year, month or day; never when it is not given.",
             HelpName = "year|month|day",
         };
-        var begins = new Option<string>("--year-begins")
+        var yearBegins = new Option<string>("--year-begins")
         {
             Description = "Month and day on which a year begins; 01-01 when it is not given.",
             HelpName = "MM-DD",
@@ -87,8 +95,8 @@ internal static class SeqCommand
             Description = "Date no document before the one that got the number before: it gets the later date then.",
         };
         var servers = ServerOption.Create();
-        var json = VerbOptions.Json();
-        var verb = new Verb(
+        var json = CliOptions.JsonOption();
+        var command = new CliCommand(
             "create",
             "Creates a sequence; creating the same again changes nothing.",
             "ordo seq create tickets --start 1000 --step 10",
@@ -102,108 +110,114 @@ internal static class SeqCommand
             retention,
             format,
             period,
-            begins,
+            yearBegins,
             chronological,
             servers,
             json,
         };
-        verb.SetAction(parsed =>
+        command.SetAction(parsed =>
         {
-            var (first, starts) = ReadStarts(parsed.GetValue(start) ?? []);
-            (string Name, object? Value)[] members =
+            var (first, starts) = ParseStarts(parsed.GetValue(start) ?? []);
+            (string Name, object? Value)[] fields =
             [
                 ("start", first),
                 ("step", parsed.GetValue(step)),
                 ("keyRetentionMs", parsed.GetValue(retention)),
                 ("format", parsed.GetValue(format)),
                 ("period", parsed.GetValue(period)),
-                ("yearBegins", parsed.GetValue(begins)),
+                ("yearBegins", parsed.GetValue(yearBegins)),
                 ("chronological", parsed.GetValue(chronological) ? true : null),
                 ("starts", starts.Count == 0 ? null : starts),
             ];
-            var body = JsonText.Of(
-                members
-                    .Where(member => member.Value is not null)
-                    .ToDictionary(member => member.Name, member => member.Value)
+            var body = JsonText.Serialize(
+                fields.Where(pair => pair.Value is not null).ToDictionary(pair => pair.Name, pair => pair.Value)
             );
             var sequence = parsed.GetRequiredValue(name);
-            var answer = parsed
-                .Client(servers)
+            var response = parsed
+                .CreateClient(servers)
                 .Send(new ApiRequest("PUT", $"/v1/sequences/{sequence}") { Body = body }, out var status);
-            var removed =
-                !answer.TryGetProperty("removedNext", out var next) ? ""
-                : answer.TryGetProperty("format", out _)
+            var removalHint =
+                !response.TryGetProperty("removedNext", out var next) ? ""
+                : response.TryGetProperty("format", out _)
                     ? "; one of this name was removed, whose numbers come again unless --start leaves them out"
                 : $"; the one that was removed would have gone on with {next}";
-            answer.Tell(
+            response.Print(
                 parsed.GetValue(json),
-                status == Created ? $"created {sequence}{removed}" : $"exists {sequence}"
+                status == CreatedStatusCode ? $"created {sequence}{removalHint}" : $"exists {sequence}"
             );
         });
-        return verb;
+        return command;
     }
 
-    private static Verb CreateShow()
+    private static CliCommand CreateShow()
     {
-        var name = Name();
+        var name = CreateNameArgument();
         var local = new Option<bool>("--local")
         {
             Description = "Ask the member for what it has, which may be a little old, instead of for the newest.",
         };
         var servers = ServerOption.Create();
-        var json = VerbOptions.Json();
-        var verb = new Verb("show", "Shows a sequence.", "ordo seq show invoices --local --server 127.0.0.1:7420")
+        var json = CliOptions.JsonOption();
+        var command = new CliCommand(
+            "show",
+            "Shows a sequence.",
+            "ordo seq show invoices --local --server 127.0.0.1:7420"
+        )
         {
             name,
             local,
             servers,
             json,
         };
-        verb.SetAction(parsed =>
+        command.SetAction(parsed =>
         {
             var path = $"/v1/sequences/{parsed.GetRequiredValue(name)}{(parsed.GetValue(local) ? "?read=local" : "")}";
-            var answer = parsed.Client(servers).Send(new ApiRequest("GET", path));
+            var response = parsed.CreateClient(servers).Send(new ApiRequest("GET", path));
             if (parsed.GetValue(json))
             {
-                Console.Out.WriteLine(answer.GetRawText());
+                Console.Out.WriteLine(response.GetRawText());
                 return;
             }
 
-            foreach (var property in answer.EnumerateObject())
+            foreach (var property in response.EnumerateObject())
             {
-                if (LineOf(answer, property.Name) is { } line)
+                if (FormatProperty(response, property.Name) is { } line)
                 {
                     Console.Out.WriteLine(line);
                 }
             }
 
-            foreach (var period in answer.List("periods"))
+            foreach (var period in response.GetArrayItems("periods"))
             {
-                var closed = period.Text("closed") is not "-" and var when ? $", closed on {when[..10]}" : "";
-                var archived = period.Number("keptFrom") - period.Number("start") is > 0 and var gone
-                    ? $", {gone} archived"
+                var closed = period.GetDisplayText("closed") is not "-" and var closedAt
+                    ? $", closed on {closedAt[..10]}"
                     : "";
-                var last = period.Text("lastText") is not "-" and var text
+                var archived = period.GetRequiredInt64("keptFrom") - period.GetRequiredInt64("start")
+                    is > 0
+                        and var archivedCount
+                    ? $", {archivedCount} archived"
+                    : "";
+                var last = period.GetDisplayText("lastText") is not "-" and var text
                     ? $"last {text}"
-                    : $"begins with {period.Text("start")}";
+                    : $"begins with {period.GetDisplayText("start")}";
                 Console.Out.WriteLine(
-                    $"{period.Text("period")}: {last}, {period.Text("voids")} void{archived}{closed}"
+                    $"{period.GetDisplayText("period")}: {last}, {period.GetDisplayText("voids")} void{archived}{closed}"
                 );
             }
         });
-        return verb;
+        return command;
     }
 
-    private static Verb CreateSet()
+    private static CliCommand CreateSet()
     {
-        var name = Name();
-        var retention = KeptFor.OfKeys(
+        var name = CreateNameArgument();
+        var retention = DurationOption.ForKeyRetention(
             "How long keys are kept that come from now on. None goes before one that came earlier."
         );
-        var format = Format("How numbers are printed from the next period on.");
+        var format = CreateFormatOption("How numbers are printed from the next period on.");
         var servers = ServerOption.Create();
-        var json = VerbOptions.Json();
-        var verb = new Verb(
+        var json = CliOptions.JsonOption();
+        var command = new CliCommand(
             "set",
             "Changes how long a sequence keeps keys, or how its numbers are printed.",
             "ordo seq set invoices --key-retention 30d",
@@ -216,47 +230,55 @@ internal static class SeqCommand
             servers,
             json,
         };
-        verb.Validators.Add(result =>
+        command.Validators.Add(result =>
         {
             if (result.GetResult(retention) is null == result.GetResult(format) is null)
             {
                 result.AddError("give --key-retention or --format, one of the two");
             }
         });
-        verb.SetAction(parsed =>
+        command.SetAction(parsed =>
         {
-            var (sequence, kept) = (parsed.GetRequiredValue(name), parsed.GetValue(retention) ?? 0);
-            if (parsed.GetValue(format) is { } next)
+            var (sequence, retentionMs) = (parsed.GetRequiredValue(name), parsed.GetValue(retention) ?? 0);
+            if (parsed.GetValue(format) is { } newFormat)
             {
                 var changed = parsed
-                    .Client(servers)
+                    .CreateClient(servers)
                     .Send(
                         new ApiRequest("PATCH", $"/v1/sequences/{sequence}")
                         {
-                            Body = JsonText.Of(new { Format = next }),
+                            Body = JsonText.Serialize(new { Format = newFormat }),
                         }
                     );
-                var from = changed.List("formats").LastOrDefault().Text("from");
-                changed.Tell(
+                var from = changed.GetArrayItems("formats").LastOrDefault().GetDisplayText("from");
+                changed.Print(
                     parsed.GetValue(json),
-                    $"{sequence} prints {next}{(from == "-" ? "" : $" from {from} on")}"
+                    $"{sequence} prints {newFormat}{(from == "-" ? "" : $" from {from} on")}"
                 );
                 return;
             }
 
-            var answer = parsed
-                .Client(servers)
-                .Send(new ApiRequest("PATCH", $"/v1/sequences/{sequence}") { Body = $"{{\"keyRetentionMs\":{kept}}}" });
-            answer.Tell(parsed.GetValue(json), $"{sequence} keeps new keys for {KeptFor.InWords(kept)}");
+            var response = parsed
+                .CreateClient(servers)
+                .Send(
+                    new ApiRequest("PATCH", $"/v1/sequences/{sequence}")
+                    {
+                        Body = $"{{\"keyRetentionMs\":{retentionMs}}}",
+                    }
+                );
+            response.Print(
+                parsed.GetValue(json),
+                $"{sequence} keeps new keys for {DurationOption.Format(retentionMs)}"
+            );
         });
-        return verb;
+        return command;
     }
 
-    private static Verb CreateRelease()
+    private static CliCommand CreateRelease()
     {
         var options = new ReleaseOptions();
         var servers = ServerOption.Create();
-        var verb = new Verb(
+        var command = new CliCommand(
             "release",
             "Lets sequences give ids again after a restore.",
             "ordo seq release --above tickets=1236",
@@ -268,24 +290,24 @@ internal static class SeqCommand
         {
             servers,
         };
-        options.AddTo(verb);
-        verb.SetAction(parsed =>
+        options.AddTo(command);
+        command.SetAction(parsed =>
         {
-            var releases = options.Of(parsed);
+            var releases = options.Parse(parsed);
             if (releases.Count == 0)
             {
                 throw new CommandException(
                     "Say how sequences go on: --above NAME=ID, --advance N or --as-is. For new ones: --allow-new-names or --allow-new-periods NAME.",
-                    CommandException.Usage
+                    CommandException.UsageExitCode
                 );
             }
 
-            var client = parsed.Client(servers);
+            var client = parsed.CreateClient(servers);
             foreach (var release in releases)
             {
                 var (name, above, advance) = release;
                 var body =
-                    release.Numbers.Count > 0 ? JsonText.Of(new { Above = release.Numbers })
+                    release.LastUsedNumbers.Count > 0 ? JsonText.Serialize(new { Above = release.LastUsedNumbers })
                     : release.AllowNew ? """{"allowNew":true}"""
                     : release.NeverUsed ? """{"neverUsed":true}"""
                     : above > 0 ? $$"""{"above":{{above}}}"""
@@ -298,21 +320,21 @@ internal static class SeqCommand
                         Body = body,
                     }
                 );
-                var released = above > 0 || release.Numbers.Count > 0 ? FindSequence(client, name) : null;
+                var released = above > 0 || release.LastUsedNumbers.Count > 0 ? FindSequence(client, name) : null;
                 Console.Out.WriteLine(ReleaseOptions.Describe(release, existed, exists: released is not null));
                 if (released is { } sequence)
                 {
-                    var periods = sequence.List("periods");
+                    var periods = sequence.GetArrayItems("periods");
                     ReleaseWarning.WriteIfTooLow(
                         release,
-                        sequence.Number("last"),
-                        sequence.Number("step"),
-                        periods.Select(period => period.Text("lastText"))
+                        sequence.GetRequiredInt64("last"),
+                        sequence.GetRequiredInt64("step"),
+                        periods.Select(period => period.GetDisplayText("lastText"))
                     );
                 }
             }
         });
-        return verb;
+        return command;
     }
 
     /// <summary>Reads a sequence. Returns null if it does not exist or was removed.</summary>
@@ -322,62 +344,64 @@ internal static class SeqCommand
         {
             return client.Send(new ApiRequest("GET", $"/v1/sequences/{name}"));
         }
-        catch (RefusedException rejection) when (rejection.Code == "unknown-sequence")
+        catch (RequestRejectedException rejection) when (rejection.Code == "unknown-sequence")
         {
             return null;
         }
     }
 
-    private static Verb CreateRm() =>
-        RemovalVerb.Create(
+    private static CliCommand CreateRemove() =>
+        RemoveCliCommand.Create(
             "sequence",
             "its keys",
-            Name(),
+            CreateNameArgument(),
             "Removes a sequence and its keys. Its name then comes back only by 'ordo seq create', and starts afresh.",
             "ordo seq rm invoices"
         );
 
     /// <summary>What a sequence is, in words; its periods have lines of their own.</summary>
-    private static string? LineOf(JsonElement sequence, string property) =>
+    private static string? FormatProperty(JsonElement sequence, string property) =>
         property switch
         {
-            "keyRetentionMs" => $"keys kept for: {KeptFor.InWords(sequence.Number(property))}",
+            "keyRetentionMs" => $"keys kept for: {DurationOption.Format(sequence.GetRequiredInt64(property))}",
             "periods" => null,
-            "formats" => sequence.List("formats").Count() < 2
+            "formats" => sequence.GetArrayItems("formats").Count() < 2
                 ? null
-                : $"formats: {string.Join(", then ", sequence.List("formats").Select(each => each.Text("from") == "-" ? each.Text("format") : $"{each.Text("format")} from {each.Text("from")} on"))}",
-            "period" => $"starts again each: {sequence.Text(property)}",
-            "yearBegins" => sequence.Text(property) == "01-01" ? null : $"a year begins on: {sequence.Text(property)}",
-            "chronological" => sequence.Text(property) == "True" ? "chronological: yes" : null,
-            _ => $"{property}: {sequence.Text(property)}",
+                : $"formats: {string.Join(", then ", sequence.GetArrayItems("formats").Select(item => item.GetDisplayText("from") == "-" ? item.GetDisplayText("format") : $"{item.GetDisplayText("format")} from {item.GetDisplayText("from")} on"))}",
+            "period" => $"starts again each: {sequence.GetDisplayText(property)}",
+            "yearBegins" => sequence.GetDisplayText(property) == "01-01"
+                ? null
+                : $"a year begins on: {sequence.GetDisplayText(property)}",
+            "chronological" => sequence.GetDisplayText(property) == "True" ? "chronological: yes" : null,
+            _ => $"{property}: {sequence.GetDisplayText(property)}",
         };
 
     /// <summary>Reads starts such as 1000 and 2026=1236.</summary>
-    private static (long? First, Dictionary<string, long> OfPeriods) ReadStarts(string[] starts)
+    private static (long? First, Dictionary<string, long> ByPeriod) ParseStarts(string[] starts)
     {
         long? first = null;
-        var ofPeriods = new Dictionary<string, long>();
+        var byPeriod = new Dictionary<string, long>();
         foreach (var start in starts)
         {
             var parts = start.Split('=');
-            var isGood =
+            var isValid =
                 long.TryParse(parts[^1], NumberStyles.None, CultureInfo.InvariantCulture, out var id)
-                && (parts.Length == 2 ? ofPeriods.TryAdd(parts[0], id) : parts.Length == 1 && first is null);
+                && (parts.Length == 2 ? byPeriod.TryAdd(parts[0], id) : parts.Length == 1 && first is null);
             first = parts.Length == 1 ? id : first;
-            if (!isGood)
+            if (!isValid)
             {
                 throw new CommandException(
                     $"--start must be 0 to {long.MaxValue}, or PERIOD=N such as 2026=1236, each once, not '{start}'",
-                    CommandException.Usage
+                    CommandException.UsageExitCode
                 );
             }
         }
 
-        return (first, ofPeriods);
+        return (first, byPeriod);
     }
 
-    private static Option<string> Format(string description) =>
+    private static Option<string> CreateFormatOption(string description) =>
         new("--format") { Description = description, HelpName = "FORMAT" };
 
-    private static Argument<string> Name() => NameArgument.OfSequence("The sequence.");
+    private static Argument<string> CreateNameArgument() => NameArgument.ForSequence("The sequence.");
 }

@@ -11,7 +11,7 @@ namespace Ordo.Cli.Commands;
 /// <summary><c>ordo serve</c>: runs one member until it is asked to stop.</summary>
 internal static class ServeCommand
 {
-    public static Verb Create()
+    public static CliCommand Create()
     {
         var config = new Option<string?>("--config")
         {
@@ -33,7 +33,7 @@ internal static class ServeCommand
         {
             Description = "Let a new cluster listen to others without TLS and an admin.",
         };
-        var order = new Option<string?>("--order")
+        var backend = new Option<string?>("--order")
         {
             Description = "Who orders: members (the default), or etcd.",
             HelpName = "WHO",
@@ -47,11 +47,11 @@ internal static class ServeCommand
         {
             Description = "Any other key, for instance election:timeoutMinMs=500.",
             HelpName = "KEY=VALUE",
-            CustomParser = ReadPairs,
+            CustomParser = ParseKeyValuePairs,
         };
-        var json = VerbOptions.Json();
-        var withParent = ParentPipe.CreateOption();
-        var command = new Verb(
+        var json = CliOptions.JsonOption();
+        var withParent = ParentWatcher.CreateOption();
+        var command = new CliCommand(
             "serve",
             "Runs one member.",
             "ordo serve --config ordo-data/ordo.json --member 2",
@@ -63,7 +63,7 @@ internal static class ServeCommand
             data,
             bootstrap,
             insecure,
-            order,
+            backend,
             etcd,
             print,
             set,
@@ -78,7 +78,7 @@ internal static class ServeCommand
                 Add("data", parsed.GetValue(data));
                 Add("bootstrap", parsed.GetValue(bootstrap) ? "true" : null);
                 Add("insecure", parsed.GetValue(insecure) ? "true" : null);
-                Add(Settings.Order.Key, parsed.GetValue(order));
+                Add(Settings.Backend.Key, parsed.GetValue(backend));
                 Add(Settings.EtcdServers.Key, parsed.GetValue(etcd));
                 foreach (var (key, value) in parsed.GetValue(set) ?? [])
                 {
@@ -105,7 +105,7 @@ internal static class ServeCommand
         return command;
     }
 
-    private static List<KeyValuePair<string, string?>> ReadPairs(ArgumentResult result)
+    private static List<KeyValuePair<string, string?>> ParseKeyValuePairs(ArgumentResult result)
     {
         var pairs = new List<KeyValuePair<string, string?>>();
         foreach (var token in result.Tokens)
@@ -138,40 +138,42 @@ internal static class ServeCommand
             if (!printOnly)
             {
                 var options = configuration.ToOptions();
-                Action<Listening> listens =
+                Action<ListenAddresses> onListening =
                     isChild ? _ => { }
-                    : json ? TellAsJson
-                    : Tell;
-                listens += _ => new SystemdNotifier().Notify(ServiceState.Ready); // Says nothing where no systemd waits for it.
-                return await ServerProcess.RunAsync(options, listens, ParentPipe.Watch(isChild));
+                    : json ? PrintListeningAsJson
+                    : PrintListening;
+                onListening += _ => new SystemdNotifier().Notify(ServiceState.Ready); // Says nothing where no systemd waits for it.
+                return await ServerProcess.RunAsync(options, onListening, ParentWatcher.Watch(isChild));
             }
 
-            Print(configuration.Effective(), json);
+            PrintConfiguration(configuration.GetEffectiveValues(), json);
             return 0;
         }
         catch (ConfigurationException failure)
         {
-            throw new CommandException(failure.Message, CommandException.Usage);
+            throw new CommandException(failure.Message, CommandException.UsageExitCode);
         }
     }
 
-    private static void Tell(Listening at) =>
-        Console.Error.WriteLine($"ordo: member {at.Member} listens at {at.Api} (API) and {at.Peers} (other members)");
+    private static void PrintListening(ListenAddresses listening) =>
+        Console.Error.WriteLine(
+            $"ordo: member {listening.MemberId} listens at {listening.ApiAddress} (API) and {listening.PeerAddress} (other members)"
+        );
 
-    private static void TellAsJson(Listening at) =>
+    private static void PrintListeningAsJson(ListenAddresses listening) =>
         Console.Out.WriteLine(
             JsonSerializer.Serialize(
                 new
                 {
                     @event = "listening",
-                    member = at.Member,
-                    api = at.Api,
-                    peers = at.Peers,
+                    member = listening.MemberId,
+                    api = listening.ApiAddress,
+                    peers = listening.PeerAddress,
                 }
             )
         );
 
-    private static void Print(IReadOnlyList<EffectiveValue> values, bool json)
+    private static void PrintConfiguration(IReadOnlyList<EffectiveValue> values, bool json)
     {
         if (json)
         {
@@ -181,7 +183,7 @@ internal static class ServeCommand
                     {
                         key = value.Key,
                         value = value.Value,
-                        origin = value.Origin,
+                        origin = value.Source,
                     })
                 )
             );
@@ -190,7 +192,7 @@ internal static class ServeCommand
 
         foreach (var value in values)
         {
-            Console.Out.WriteLine($"{value.Key} = {value.Value}  ({value.Origin})");
+            Console.Out.WriteLine($"{value.Key} = {value.Value}  ({value.Source})");
         }
     }
 }

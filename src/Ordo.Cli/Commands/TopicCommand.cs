@@ -8,9 +8,9 @@ namespace Ordo.Cli.Commands;
 /// <summary><c>ordo topic</c>: publishes and reads messages, and looks after topics and their readers.</summary>
 internal static class TopicCommand
 {
-    private const int Created = 201; // The status of a new topic, and not of one that was there just so.
+    private const int CreatedStatusCode = 201; // The status of a new topic, and not of one that was there just so.
 
-    public static Verb Create() =>
+    public static CliCommand Create() =>
         new(
             "topic",
             "Publishes and reads messages, and looks after topics.",
@@ -19,52 +19,66 @@ internal static class TopicCommand
             "ordo topic ls"
         )
         {
-            TopicPublishVerb.Create(),
-            TopicReadVerb.Create(),
-            CreateLs(),
-            CreateCreate(),
+            TopicPublishCommand.Create(),
+            TopicReadCommand.Create(),
+            CreateList(),
+            CreateCreateCommand(),
             CreateShow(),
             CreateSet(),
             CreateMove(),
             CreateSkip(),
-            RemovalVerb.Create(
+            RemoveCliCommand.Create(
                 "topic",
                 "its messages",
-                Name(),
+                CreateNameArgument(),
                 "Removes a topic with its messages and the places of its readers. Replicas that stand on it begin again with nothing.",
                 "ordo topic rm news"
             ),
         };
 
-    private static Verb CreateLs()
+    private static CliCommand CreateList()
     {
         var servers = ServerOption.Create();
-        var json = VerbOptions.Json();
-        var verb = new Verb("ls", "Lists all topics.", "ordo topic ls", "ordo topic ls --json") { servers, json };
-        verb.SetAction(parsed =>
+        var json = CliOptions.JsonOption();
+        var command = new CliCommand("ls", "Lists all topics.", "ordo topic ls", "ordo topic ls --json")
         {
-            var answer = parsed.Client(servers).Send(new ApiRequest("GET", "/v1/topics"));
+            servers,
+            json,
+        };
+        command.SetAction(parsed =>
+        {
+            var response = parsed.CreateClient(servers).Send(new ApiRequest("GET", "/v1/topics"));
             if (parsed.GetValue(json))
             {
-                Console.Out.WriteLine(answer.GetRawText());
+                Console.Out.WriteLine(response.GetRawText());
                 return;
             }
 
             var table = new TextTable("name", "first", "last", "bytes");
-            foreach (var topic in answer.List("topics"))
+            foreach (var topic in response.GetArrayItems("topics"))
             {
-                table.Add(topic.Text("name"), topic.Text("first"), topic.Text("last"), topic.Text("bytes"));
+                table.AddRow(
+                    topic.GetDisplayText("name"),
+                    topic.GetDisplayText("first"),
+                    topic.GetDisplayText("last"),
+                    topic.GetDisplayText("bytes")
+                );
             }
 
             table.Write();
         });
-        return verb;
+        return command;
     }
 
-    private static Verb CreateCreate()
+    private static CliCommand CreateCreateCommand()
     {
-        var (name, limits, servers, json) = (Name(), new Limits(), ServerOption.Create(), VerbOptions.Json());
-        var verb = new Verb(
+        var (name, retention, servers, json) = (
+            CreateNameArgument(),
+            new RetentionOptions(),
+            ServerOption.Create(),
+            CliOptions.JsonOption()
+        );
+        var command = new CliCommand(
             "create",
             "Creates a topic; creating the same again changes nothing.",
             "ordo topic create news --max-age 7d",
@@ -72,28 +86,36 @@ internal static class TopicCommand
         )
         {
             name,
-            limits.Messages,
-            limits.Bytes,
-            limits.Age,
-            limits.Covered,
+            retention.MaxMessages,
+            retention.MaxBytes,
+            retention.MaxAge,
+            retention.RequireCheckpoint,
             servers,
             json,
         };
-        verb.SetAction(parsed =>
+        command.SetAction(parsed =>
         {
             var topic = parsed.GetRequiredValue(name);
-            var answer = parsed
-                .Client(servers)
-                .Send(new ApiRequest("PUT", $"/v1/topics/{topic}") { Body = limits.Body(parsed) }, out var status);
-            answer.Tell(parsed.GetValue(json), $"{(status == Created ? "created" : "exists")} {topic}");
+            var response = parsed
+                .CreateClient(servers)
+                .Send(
+                    new ApiRequest("PUT", $"/v1/topics/{topic}") { Body = retention.ToRequestBody(parsed) },
+                    out var status
+                );
+            response.Print(parsed.GetValue(json), $"{(status == CreatedStatusCode ? "created" : "exists")} {topic}");
         });
-        return verb;
+        return command;
     }
 
-    private static Verb CreateSet()
+    private static CliCommand CreateSet()
     {
-        var (name, limits, servers, json) = (Name(), new Limits(), ServerOption.Create(), VerbOptions.Json());
-        var verb = new Verb(
+        var (name, retention, servers, json) = (
+            CreateNameArgument(),
+            new RetentionOptions(),
+            ServerOption.Create(),
+            CliOptions.JsonOption()
+        );
+        var command = new CliCommand(
             "set",
             "Changes the limits of a topic that are given, which may let its oldest messages go at once.",
             "ordo topic set news --max-age 2h",
@@ -101,55 +123,59 @@ internal static class TopicCommand
         )
         {
             name,
-            limits.Messages,
-            limits.Bytes,
-            limits.Age,
-            limits.Covered,
+            retention.MaxMessages,
+            retention.MaxBytes,
+            retention.MaxAge,
+            retention.RequireCheckpoint,
             servers,
             json,
         };
-        verb.SetAction(parsed =>
+        command.SetAction(parsed =>
         {
-            var answer = parsed
-                .Client(servers)
+            var response = parsed
+                .CreateClient(servers)
                 .Send(
                     new ApiRequest("PATCH", $"/v1/topics/{parsed.GetRequiredValue(name)}")
                     {
-                        Body = limits.Body(parsed),
+                        Body = retention.ToRequestBody(parsed),
                     }
                 );
-            Show(answer, parsed.GetValue(json));
+            PrintTopic(response, parsed.GetValue(json));
         });
-        return verb;
+        return command;
     }
 
-    private static Verb CreateShow()
+    private static CliCommand CreateShow()
     {
-        var (name, servers, json) = (Name(), ServerOption.Create(), VerbOptions.Json());
-        var verb = new Verb("show", "Shows a topic, its limits, and where its readers are.", "ordo topic show news")
+        var (name, servers, json) = (CreateNameArgument(), ServerOption.Create(), CliOptions.JsonOption());
+        var command = new CliCommand(
+            "show",
+            "Shows a topic, its limits, and where its readers are.",
+            "ordo topic show news"
+        )
         {
             name,
             servers,
             json,
         };
-        verb.SetAction(parsed =>
-            Show(
-                parsed.Client(servers).Send(new ApiRequest("GET", $"/v1/topics/{parsed.GetRequiredValue(name)}")),
+        command.SetAction(parsed =>
+            PrintTopic(
+                parsed.CreateClient(servers).Send(new ApiRequest("GET", $"/v1/topics/{parsed.GetRequiredValue(name)}")),
                 parsed.GetValue(json)
             )
         );
-        return verb;
+        return command;
     }
 
-    private static Verb CreateMove()
+    private static CliCommand CreateMove()
     {
-        var (name, reader, offset) = (
-            Name(),
-            NameArgument.OfReader("The reader, as 'ordo topic read --as' names it."),
-            Offset("The offset that it reads next; 0 forgets the reader.", least: 0)
+        var (name, consumer, offset) = (
+            CreateNameArgument(),
+            NameArgument.ForConsumer("The reader, as 'ordo topic read --as' names it."),
+            CreateOffsetArgument("The offset that it reads next; 0 forgets the reader.", min: 0)
         );
-        var (servers, json) = (ServerOption.Create(), VerbOptions.Json());
-        var verb = new Verb(
+        var (servers, json) = (ServerOption.Create(), CliOptions.JsonOption());
+        var command = new CliCommand(
             "move",
             "Moves a reader, forth or back.",
             "ordo topic move news mailer 17",
@@ -157,36 +183,39 @@ internal static class TopicCommand
         )
         {
             name,
-            reader,
+            consumer,
             offset,
             servers,
             json,
         };
-        verb.SetAction(parsed =>
+        command.SetAction(parsed =>
         {
-            var (moved, next) = (parsed.GetRequiredValue(reader), parsed.GetValue(offset));
-            var path = $"/v1/topics/{parsed.GetRequiredValue(name)}/readers/{moved}";
-            var answer = parsed
-                .Client(servers)
+            var (consumerName, next) = (parsed.GetRequiredValue(consumer), parsed.GetValue(offset));
+            var path = $"/v1/topics/{parsed.GetRequiredValue(name)}/readers/{consumerName}";
+            var response = parsed
+                .CreateClient(servers)
                 .Send(
                     next == 0
                         ? new ApiRequest("DELETE", path)
                         : new ApiRequest("PUT", path) { Body = $"{{\"next\":{next}}}" }
                 );
-            answer.Tell(parsed.GetValue(json), next == 0 ? $"forgot {moved}" : $"{moved} goes on with {next}");
+            response.Print(
+                parsed.GetValue(json),
+                next == 0 ? $"forgot {consumerName}" : $"{consumerName} goes on with {next}"
+            );
         });
-        return verb;
+        return command;
     }
 
-    private static Verb CreateSkip()
+    private static CliCommand CreateSkip()
     {
         var (name, offset, servers, json) = (
-            Name(),
-            Offset("The message.", least: 1),
+            CreateNameArgument(),
+            CreateOffsetArgument("The message.", min: 1),
             ServerOption.Create(),
-            VerbOptions.Json()
+            CliOptions.JsonOption()
         );
-        var verb = new Verb(
+        var command = new CliCommand(
             "skip",
             "Has replicas leave out a message that they cannot apply. Readers still get it.",
             "ordo topic skip news 17"
@@ -197,18 +226,18 @@ internal static class TopicCommand
             servers,
             json,
         };
-        verb.SetAction(parsed =>
+        command.SetAction(parsed =>
         {
             var skipped = parsed.GetValue(offset);
-            var answer = parsed
-                .Client(servers)
+            var response = parsed
+                .CreateClient(servers)
                 .Send(new ApiRequest("POST", $"/v1/topics/{parsed.GetRequiredValue(name)}/messages/{skipped}/skip"));
-            answer.Tell(parsed.GetValue(json), $"replicas leave out {skipped}");
+            response.Print(parsed.GetValue(json), $"replicas leave out {skipped}");
         });
-        return verb;
+        return command;
     }
 
-    private static void Show(JsonElement topic, bool json)
+    private static void PrintTopic(JsonElement topic, bool json)
     {
         if (json)
         {
@@ -218,72 +247,84 @@ internal static class TopicCommand
 
         foreach (var name in new[] { "name", "id", "first", "last", "bytes", "checkpoint" })
         {
-            Console.Out.WriteLine($"{name}: {topic.Text(name)}");
+            Console.Out.WriteLine($"{name}: {topic.GetDisplayText(name)}");
         }
 
-        var limits = topic.Member("limits", JsonValueKind.Object);
+        var retention = topic.GetRequiredProperty("limits", JsonValueKind.Object);
         Console.Out.WriteLine(
-            $"max messages: {(limits.Number("maxMessages") is > 0 and var messages ? messages : "none")}"
+            $"max messages: {(retention.GetRequiredInt64("maxMessages") is > 0 and var messages ? messages : "none")}"
         );
-        Console.Out.WriteLine($"max bytes: {(limits.Number("maxBytes") is > 0 and var bytes ? bytes : "none")}");
         Console.Out.WriteLine(
-            $"max age: {(limits.Number("maxAgeMs") is > 0 and var age ? KeptFor.InWords(age) : "none")}"
+            $"max bytes: {(retention.GetRequiredInt64("maxBytes") is > 0 and var bytes ? bytes : "none")}"
         );
-        if (limits.TryGetProperty("onlyCovered", out var covered) && covered.ValueKind == JsonValueKind.True)
+        Console.Out.WriteLine(
+            $"max age: {(retention.GetRequiredInt64("maxAgeMs") is > 0 and var maxAgeMs ? DurationOption.Format(maxAgeMs) : "none")}"
+        );
+        if (
+            retention.TryGetProperty("onlyCovered", out var requireCheckpoint)
+            && requireCheckpoint.ValueKind == JsonValueKind.True
+        )
         {
             Console.Out.WriteLine("only covered: no message goes before a checkpoint stands for it");
         }
 
-        foreach (var reader in topic.Member("readers", JsonValueKind.Object).EnumerateObject())
+        foreach (var consumer in topic.GetRequiredProperty("readers", JsonValueKind.Object).EnumerateObject())
         {
-            Console.Out.WriteLine($"reader {reader.Name}: goes on with {reader.Value}");
+            Console.Out.WriteLine($"reader {consumer.Name}: goes on with {consumer.Value}");
         }
     }
 
-    private static Argument<string> Name() => NameArgument.OfTopic("The topic.");
+    private static Argument<string> CreateNameArgument() => NameArgument.ForTopic("The topic.");
 
-    private static Argument<long> Offset(string description, long least) =>
+    private static Argument<long> CreateOffsetArgument(string description, long min) =>
         new("offset")
         {
             Description = description,
             HelpName = "OFFSET",
-            CustomParser = result => VerbOptions.ParseNumber(result, "OFFSET", least, long.MaxValue) ?? 0,
+            CustomParser = result => CliOptions.ParseNumber(result, "OFFSET", min, long.MaxValue) ?? 0,
         };
 
     /// <summary>The options that say what lets a topic's oldest messages go.</summary>
-    private sealed class Limits
+    private sealed class RetentionOptions
     {
-        public Option<long?> Messages { get; } =
-            VerbOptions.Number("--max-messages", "How many messages are kept; 0 for any number.", 0, long.MaxValue);
+        public Option<long?> MaxMessages { get; } =
+            CliOptions.NumberOption(
+                "--max-messages",
+                "How many messages are kept; 0 for any number.",
+                0,
+                long.MaxValue
+            );
 
-        public Option<long?> Bytes { get; } =
-            VerbOptions.Number(
+        public Option<long?> MaxBytes { get; } =
+            CliOptions.NumberOption(
                 "--max-bytes",
                 "How many bytes of messages are kept; 0 for any number.",
                 0,
                 long.MaxValue
             );
 
-        public Option<long?> Age { get; } = KeptFor.OfMessages("How long a message is kept.");
+        public Option<long?> MaxAge { get; } = DurationOption.ForMaxAge("How long a message is kept.");
 
-        public Option<bool?> Covered { get; } =
+        public Option<bool?> RequireCheckpoint { get; } =
             new("--only-covered")
             {
                 Description = "Whether no message goes before a checkpoint stands for it, as replicas need it.",
             };
 
         /// <summary>Those that are given, as the API takes them.</summary>
-        public string Body(ParseResult parsed)
+        public string ToRequestBody(ParseResult parsed)
         {
-            (string Name, object? Value)[] limits =
+            (string Name, object? Value)[] retention =
             [
-                ("maxMessages", parsed.GetValue(Messages)),
-                ("maxBytes", parsed.GetValue(Bytes)),
-                ("maxAgeMs", parsed.GetValue(Age)),
-                ("onlyCovered", parsed.GetValue(Covered)),
+                ("maxMessages", parsed.GetValue(MaxMessages)),
+                ("maxBytes", parsed.GetValue(MaxBytes)),
+                ("maxAgeMs", parsed.GetValue(MaxAge)),
+                ("onlyCovered", parsed.GetValue(RequireCheckpoint)),
             ];
             return JsonSerializer.Serialize(
-                limits.Where(limit => limit.Value is not null).ToDictionary(limit => limit.Name, limit => limit.Value)
+                retention
+                    .Where(setting => setting.Value is not null)
+                    .ToDictionary(setting => setting.Name, setting => setting.Value)
             );
         }
     }

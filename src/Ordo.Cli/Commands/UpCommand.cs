@@ -13,15 +13,15 @@ internal static class UpCommand
 {
     private const int MaxMembers = 9; // Their ports are ten apart, and a local cluster of more shows nothing new.
 
-    public static Verb Create()
+    public static CliCommand Create()
     {
-        var members = VerbOptions.Number(
+        var members = CliOptions.NumberOption(
             "--members",
             "How many members a new cluster gets; 3 when it is not given.",
             1,
             MaxMembers
         );
-        var voters = VerbOptions.Number(
+        var voters = CliOptions.NumberOption(
             "--voters",
             "How many of them vote; the others are learners, which have everything and slow nobody down.",
             1,
@@ -33,13 +33,13 @@ internal static class UpCommand
             HelpName = "DIR",
             DefaultValueFactory = _ => "./ordo-data",
         };
-        var basePort = VerbOptions.Number(
+        var basePort = CliOptions.NumberOption(
             "--base-port",
             "Member i listens from this port + 10·i on; 7400 when it is not given.",
             1,
             65_000
         );
-        var order = new Option<string?>("--order")
+        var backend = new Option<string?>("--order")
         {
             Description = "Who orders in a new cluster: members (the default), or etcd.",
             HelpName = "WHO",
@@ -49,11 +49,11 @@ internal static class UpCommand
             Description = "The etcd that orders in a new cluster.",
             HelpName = "HOST:PORT,...",
         };
-        order.AcceptOnlyFromAmong("members", "etcd");
+        backend.AcceptOnlyFromAmong("members", "etcd");
         var processes = new Option<bool>("--processes") { Description = "Run each member in a process of its own." };
         var restart = new Option<bool>("--restart") { Description = "Start a member again when it ends by itself." };
-        var json = VerbOptions.Json();
-        var verb = new Verb(
+        var json = CliOptions.JsonOption();
+        var command = new CliCommand(
             "up",
             "Runs a whole cluster on this machine.",
             "ordo up",
@@ -67,34 +67,34 @@ internal static class UpCommand
             voters,
             data,
             basePort,
-            order,
+            backend,
             etcd,
             processes,
             restart,
             json,
         };
-        verb.SetAction(async parsed =>
+        command.SetAction(async parsed =>
         {
-            if ((parsed.GetValue(order) == "etcd") != (parsed.GetValue(etcd) is not null))
+            if ((parsed.GetValue(backend) == "etcd") != (parsed.GetValue(etcd) is not null))
             {
                 throw new CommandException(
                     "--order etcd and --etcd HOST:PORT belong together.",
-                    CommandException.Usage
+                    CommandException.UsageExitCode
                 );
             }
 
             if (
                 parsed.GetValue(etcd) is { } servers
-                && !(servers.Trim(',', ' ').Length > 0 && Settings.EtcdServers.IsAllowed(servers))
+                && !(servers.Trim(',', ' ').Length > 0 && Settings.EtcdServers.IsValid(servers))
             )
             {
                 throw new CommandException(
-                    $"--etcd is '{servers}'; allowed: {Settings.EtcdServers.Allowed}.",
-                    CommandException.Usage
+                    $"--etcd is '{servers}'; allowed: {Settings.EtcdServers.AllowedValues}.",
+                    CommandException.UsageExitCode
                 );
             }
 
-            using var folder = ClusterFolder.Open(
+            using var folder = LocalClusterDirectory.Open(
                 parsed.GetRequiredValue(data),
                 (int?)parsed.GetValue(members),
                 (int?)parsed.GetValue(basePort),
@@ -102,33 +102,49 @@ internal static class UpCommand
                 parsed.GetValue(etcd)
             );
             var directory = Path.GetDirectoryName(folder.ConfigPath)!;
-            IUpReport report = parsed.GetValue(json) ? new JsonUpReport(directory) : new TextUpReport(directory);
-            await RunAsync(folder, new SteadyReport(report), parsed.GetValue(processes), parsed.GetValue(restart));
+            IClusterReporter reporter = parsed.GetValue(json)
+                ? new JsonClusterReporter(directory)
+                : new TextClusterReporter(directory);
+            await RunAsync(
+                folder,
+                new BestEffortClusterReporter(reporter),
+                parsed.GetValue(processes),
+                parsed.GetValue(restart)
+            );
         });
-        return verb;
+        return command;
     }
 
-    private static async Task RunAsync(ClusterFolder folder, IUpReport report, bool processes, bool restart)
+    private static async Task RunAsync(
+        LocalClusterDirectory folder,
+        IClusterReporter reporter,
+        bool processes,
+        bool restart
+    )
     {
-        using var stop = new StopSignals(() =>
-            ErrorLine.Tell($"stopping; the data stays in {Path.GetDirectoryName(folder.ConfigPath)}")
+        using var stop = new ShutdownSignals(() =>
+            StandardError.WriteLine($"stopping; the data stays in {Path.GetDirectoryName(folder.ConfigPath)}")
         );
-        var command = folder.MemberCommand();
+        var commandLine = folder.CreateMemberCommandLine();
         using var loggers = ServerLogging.Create(LogLevel.Warning);
-        await using var traces = processes ? null : TraceExport.Start(OptionsOf(folder, folder.Cluster.Members[0]));
-        Func<MemberEntry, Task<IMemberRun>> start = processes
-            ? member => Task.FromResult<IMemberRun>(MemberProcess.Start(command, member))
-            : member => MemberInProcess.StartAsync(OptionsOf(folder, member), loggers);
-        var watch = new StartWatch(folder.Cluster.Members, MemberReadiness.WaitAsync, report);
-        await new LocalCluster(folder.Cluster.Members, start, command, report, watch, restart).RunAsync(stop.Token);
+        await using var traces = processes
+            ? null
+            : TraceExporter.Start(LoadMemberOptions(folder, folder.Cluster.Members[0]));
+        Func<ClusterFileMember, Task<IRunningMember>> start = processes
+            ? member => Task.FromResult<IRunningMember>(MemberProcess.Start(commandLine, member))
+            : member => InProcessMember.StartAsync(LoadMemberOptions(folder, member), loggers);
+        var monitor = new StartupMonitor(folder.Cluster.Members, MemberReadiness.WaitAsync, reporter);
+        await new LocalCluster(folder.Cluster.Members, start, commandLine, reporter, monitor, restart).RunAsync(
+            stop.Token
+        );
     }
 
-    private static OrdoMemberOptions OptionsOf(ClusterFolder folder, MemberEntry member)
+    private static OrdoMemberOptions LoadMemberOptions(LocalClusterDirectory folder, ClusterFileMember member)
     {
         try
         {
             var options = ServerConfiguration.Read(folder.ConfigPath, [new("member", $"{member.Id}")]).ToOptions();
-            options.Bootstrap |= folder.Bootstraps;
+            options.Bootstrap |= folder.ShouldBootstrap;
             return options;
         }
         catch (ConfigurationException failure)

@@ -10,18 +10,18 @@ namespace Ordo.Cli.Commands;
 /// </summary>
 internal static class WalCommand
 {
-    private const string Advice = "Give the directory of one member's data, such as ordo-data/member-1.";
+    private const string PathHint = "Give the directory of one member's data, such as ordo-data/member-1.";
 
-    public static Verb Create()
+    public static CliCommand Create()
     {
         var path = new Argument<string>("path")
         {
             Description = "The directory of one member's data, or one of its log files.",
             HelpName = "PATH",
         };
-        var limit = VerbOptions.Number("--limit", "How many records are printed at most.", 1, long.MaxValue);
-        var json = VerbOptions.Json();
-        var verb = new Verb(
+        var limit = CliOptions.NumberOption("--limit", "How many records are printed at most.", 1, long.MaxValue);
+        var json = CliOptions.JsonOption();
+        var command = new CliCommand(
             "wal",
             "Prints the log of a member as text, without touching it.",
             "ordo wal ordo-data/member-1",
@@ -32,10 +32,10 @@ internal static class WalCommand
             limit,
             json,
         };
-        verb.SetAction(parsed =>
+        command.SetAction(parsed =>
             Print(parsed.GetRequiredValue(path), parsed.GetValue(limit) ?? long.MaxValue, parsed.GetValue(json))
         );
-        return verb;
+        return command;
     }
 
     private static int Print(string path, long limit, bool json)
@@ -44,32 +44,32 @@ internal static class WalCommand
         var directory = file is null ? path : Path.GetDirectoryName(Path.GetFullPath(path))!;
         if (!Directory.Exists(directory))
         {
-            throw new CommandException($"There is no '{path}'. {Advice}");
+            throw new CommandException($"There is no '{path}'. {PathHint}");
         }
 
         using var output = StandardOutput.OpenBuffered();
-        LogWriter writer = json ? new JsonLogWriter(output) : new TextLogWriter(output);
-        var any = false;
+        WalPrinter writer = json ? new JsonWalPrinter(output) : new TextWalPrinter(output);
+        var hasItems = false;
         var records = 0L;
         var items = LogDump
             .Read(new PosixDisk(directory))
-            .Where(item => file is null || item.File == file || item is LogProblemItem);
+            .Where(item => file is null || item.FileName == file || item is LogErrorItem);
         foreach (var item in items)
         {
-            any = true;
+            hasItems = true;
             if (item is RecordItem && ++records > limit)
             {
                 break;
             }
 
             writer.Write(item);
-            if (item is LogProblemItem problem)
+            if (item is LogErrorItem problem)
             {
                 output.Flush();
-                throw new CommandException(problem.Problem.Message);
+                throw new CommandException(problem.Error.Message);
             }
         }
 
-        return any ? 0 : throw new CommandException($"There is no log in '{path}'. {Advice}");
+        return hasItems ? 0 : throw new CommandException($"There is no log in '{path}'. {PathHint}");
     }
 }

@@ -8,9 +8,9 @@ namespace Ordo.Cli.Demo;
 /// <remarks>
 /// All of them end when this is ended, when there is no room for more ids, and as soon as one of them gets none.
 /// </remarks>
-internal sealed class DemoCallers(DemoState state, CancellationTokenSource end)
+internal sealed class DemoCallers(DemoState state, CancellationTokenSource stopSource)
 {
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(2);
+    private static readonly TimeSpan RequestInterval = TimeSpan.FromMilliseconds(2);
 
     /// <summary>Completes when all have ended; fails with what the first got instead of an id.</summary>
     public Task RunAsync(IEnumerable<Func<Task<long>>> callers) =>
@@ -20,20 +20,20 @@ internal sealed class DemoCallers(DemoState state, CancellationTokenSource end)
     {
         try
         {
-            while (!end.IsCancellationRequested)
+            while (!stopSource.IsCancellationRequested)
             {
-                var asked = Stopwatch.GetTimestamp();
-                if (!state.Given(caller, await next(), asked))
+                var requestedAt = Stopwatch.GetTimestamp();
+                if (!state.RecordId(caller, await next(), requestedAt))
                 {
                     break;
                 }
 
-                await Task.Delay(Pause, CancellationToken.None);
+                await Task.Delay(RequestInterval, CancellationToken.None);
             }
         }
         finally
         {
-            await end.CancelAsync();
+            await stopSource.CancelAsync();
         }
     }
 }

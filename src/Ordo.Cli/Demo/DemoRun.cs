@@ -7,30 +7,35 @@ using Ordo.Server.Options;
 
 namespace Ordo.Cli.Demo;
 
-internal sealed record DemoPlan(int Kills, TimeSpan Time);
+internal sealed record DemoPlan(int KillCount, TimeSpan KillInterval);
 
-/// <param name="Fault">What is wrong with the ids; null when each came once and none is missing.</param>
-internal sealed record DemoResult(int Ids, IReadOnlyList<DemoKill> Kills, string? Fault);
+/// <param name="Violation">What is wrong with the ids; null when each came once and none is missing.</param>
+internal sealed record DemoResult(int IdCount, IReadOnlyList<FailoverResult> Kills, string? Violation);
 
 /// <summary>
 /// A cluster whose leader is killed again and again while callers take ids through the client library, as programs do.
 /// </summary>
-internal sealed class DemoRun(DemoPlan plan, IDemoView view, TemporaryCluster cluster, CancellationTokenSource end)
+internal sealed class DemoRun(
+    DemoPlan plan,
+    IDemoView view,
+    TemporaryCluster cluster,
+    CancellationTokenSource stopSource
+)
 {
-    private const int Members = 3;
-    private const int Callers = 12;
+    private const int MemberCount = 3;
+    private const int CallerCount = 12;
     private const int MaxIds = 5_000_000;
-    private const string Sequence = "demo";
+    private const string SequenceName = "demo";
 
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(2);
-    private static readonly TimeSpan Frame = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan LeaderLimit = TimeSpan.FromSeconds(60);
-    private static readonly TimeSpan DownTime = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(2);
+    private static readonly TimeSpan FrameInterval = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan LeaderTimeout = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan RestartDelay = TimeSpan.FromSeconds(1);
 
-    private readonly DemoState _state = new(new Recorder(MaxIds, Callers), Callers);
-    private readonly List<DemoKill> _kills = [];
-    private volatile ClusterInfo? _seen;
-    private volatile MemberEntry? _down;
+    private readonly DemoState _state = new(new SampleRecorder(MaxIds, CallerCount), CallerCount);
+    private readonly List<FailoverResult> _kills = [];
+    private volatile ClusterInfo? _clusterInfo;
+    private volatile ClusterFileMember? _killedMember;
 
     /// <summary>
     /// Shows the demo over data in a directory, to its end or until it is stopped; then it gives what there was so far.
@@ -42,9 +47,9 @@ internal sealed class DemoRun(DemoPlan plan, IDemoView view, TemporaryCluster cl
         CancellationToken stop
     )
     {
-        await using var cluster = await TemporaryCluster.StartAsync(directory, Members, stop);
-        using var end = new CancellationTokenSource();
-        return await new DemoRun(plan, view, cluster, end).RunAsync(stop);
+        await using var cluster = await TemporaryCluster.StartAsync(directory, MemberCount, stop);
+        using var stopSource = new CancellationTokenSource();
+        return await new DemoRun(plan, view, cluster, stopSource).RunAsync(stop);
     }
 
     private async Task<DemoResult> RunAsync(CancellationToken stop)
@@ -59,130 +64,134 @@ internal sealed class DemoRun(DemoPlan plan, IDemoView view, TemporaryCluster cl
             }
         );
         var clients = Enumerable
-            .Range(0, Members)
+            .Range(0, MemberCount)
             .Select(_ => new OrdoClient(new OrdoClientOptions { Endpoints = endpoints }))
             .ToList();
-        using var story = CancellationTokenSource.CreateLinkedTokenSource(stop, end.Token);
-        var watching = WatchAsync(observer);
-        var calling = new DemoCallers(_state, end).RunAsync(
-            Enumerable.Range(0, Callers).Select(caller => AskerOf(clients[caller % Members]))
+        using var scenario = CancellationTokenSource.CreateLinkedTokenSource(stop, stopSource.Token);
+        var monitorTask = MonitorAsync(observer);
+        var callersTask = new DemoCallers(_state, stopSource).RunAsync(
+            Enumerable.Range(0, CallerCount).Select(caller => CreateCaller(clients[caller % MemberCount]))
         );
         try
         {
-            await TellStoryAsync(story.Token);
+            await RunScenarioAsync(scenario.Token);
         }
-        catch (OperationCanceledException) when (story.IsCancellationRequested)
+        catch (OperationCanceledException) when (scenario.IsCancellationRequested)
         {
             // What there was so far counts, unless a caller or the watching has failed: that is thrown below.
         }
         finally
         {
-            await end.CancelAsync();
-            await Task.WhenAll(watching, calling).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await stopSource.CancelAsync();
+            await Task.WhenAll(monitorTask, callersTask).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
-        await Task.WhenAll(watching, calling);
+        await Task.WhenAll(monitorTask, callersTask);
         await Task.WhenAll(clients.Select(client => client.DisposeAsync().AsTask()));
         if (_state.IsFull)
         {
-            Tell($"it ends here: no more than {MaxIds} ids are kept");
+            ReportEvent($"it ends here: no more than {MaxIds} ids are kept");
         }
 
-        return new DemoResult(_state.Ids, _kills, _state.Fault());
+        return new DemoResult(_state.IdCount, _kills, _state.FindViolation());
     }
 
-    private static Func<Task<long>> AskerOf(OrdoClient client)
+    private static Func<Task<long>> CreateCaller(OrdoClient client)
     {
-        var sequence = client.Sequence(Sequence);
+        var sequence = client.GetSequence(SequenceName);
         return () => sequence.NextAsync().AsTask();
     }
 
-    private async Task TellStoryAsync(CancellationToken stop)
+    private async Task RunScenarioAsync(CancellationToken stop)
     {
-        Tell($"{Members} members run, and {Callers} callers take ids");
-        for (var kill = 0; kill < plan.Kills; kill++)
+        ReportEvent($"{MemberCount} members run, and {CallerCount} callers take ids");
+        for (var kill = 0; kill < plan.KillCount; kill++)
         {
-            await Task.Delay(plan.Time, stop);
+            await Task.Delay(plan.KillInterval, stop);
             await KillLeaderAsync(stop);
         }
 
-        await Task.Delay(plan.Time, stop);
+        await Task.Delay(plan.KillInterval, stop);
     }
 
     private async Task KillLeaderAsync(CancellationToken stop)
     {
-        var victim = await LeaderAsync(except: 0, stop);
-        _state.ForgetWaits();
-        _down = victim;
+        var victim = await WaitForLeaderAsync(excludedId: 0, stop);
+        _state.ResetWaitTimes();
+        _killedMember = victim;
         await cluster.KillAsync(victim);
-        var killed = Stopwatch.GetTimestamp();
-        Tell($"member {victim.Id}, the leader, was killed (SIGKILL)");
-        var leader = await LeaderAsync(except: victim.Id, stop);
-        while (!_state.AllWereServedSince(killed))
+        var killedAt = Stopwatch.GetTimestamp();
+        ReportEvent($"member {victim.Id}, the leader, was killed (SIGKILL)");
+        var leader = await WaitForLeaderAsync(excludedId: victim.Id, stop);
+        while (!_state.AllWereServedSince(killedAt))
         {
-            await Task.Delay(Pause, stop); // Some callers still wait for the first id after the kill.
+            await Task.Delay(PollInterval, stop); // Some callers still wait for the first id after the kill.
         }
 
-        var (gap, wait) = (_state.LongestSilence(), _state.LongestWait());
-        Tell(
-            $"next id after {gap.TotalMilliseconds:F0} ms; longest wait of a caller {wait.TotalMilliseconds:F0} ms; member {leader.Id} leads"
+        var (failoverTime, longestWait) = (_state.GetLongestStall(), _state.GetLongestWait());
+        ReportEvent(
+            $"next id after {failoverTime.TotalMilliseconds:F0} ms; longest wait of a caller {longestWait.TotalMilliseconds:F0} ms; member {leader.Id} leads"
         );
-        await Task.Delay(DownTime, stop);
+        await Task.Delay(RestartDelay, stop);
         cluster.StartMember(victim);
-        _down = null;
-        var began = Stopwatch.GetTimestamp();
-        await cluster.ReadyAsync(victim, stop);
-        var ready = Stopwatch.GetElapsedTime(began);
-        Tell($"member {victim.Id} was started again and is ready after {ready.TotalMilliseconds:F0} ms");
-        _kills.Add(new DemoKill(victim.Id, gap, wait, leader.Id, ready));
+        _killedMember = null;
+        var startedAt = Stopwatch.GetTimestamp();
+        await cluster.WaitUntilReadyAsync(victim, stop);
+        var recoveryTime = Stopwatch.GetElapsedTime(startedAt);
+        ReportEvent($"member {victim.Id} was started again and is ready after {recoveryTime.TotalMilliseconds:F0} ms");
+        _kills.Add(new FailoverResult(victim.Id, failoverTime, longestWait, leader.Id, recoveryTime));
     }
 
     /// <summary>Waits until somebody leads who is not the one that was killed.</summary>
-    private async Task<MemberEntry> LeaderAsync(int except, CancellationToken stop)
+    private async Task<ClusterFileMember> WaitForLeaderAsync(int excludedId, CancellationToken stop)
     {
-        var began = Stopwatch.GetTimestamp();
-        while (Stopwatch.GetElapsedTime(began) < LeaderLimit)
+        var startedAt = Stopwatch.GetTimestamp();
+        while (Stopwatch.GetElapsedTime(startedAt) < LeaderTimeout)
         {
-            if (_seen?.Leader is { } id && id != except)
+            if (_clusterInfo?.LeaderId is { } id && id != excludedId)
             {
                 return cluster.Members.Single(member => member.Id == id);
             }
 
-            await Task.Delay(Pause, stop);
+            await Task.Delay(PollInterval, stop);
         }
 
-        throw new CommandException($"No member has led for {LeaderLimit.TotalSeconds:0} s.");
+        throw new CommandException($"No member has led for {LeaderTimeout.TotalSeconds:0} s.");
     }
 
     /// <summary>Looks at the cluster and draws it, until the end; when it cannot, that is the end.</summary>
-    private async Task WatchAsync(OrdoClient observer)
+    private async Task MonitorAsync(OrdoClient observer)
     {
-        var (ids, at, rate) = (0, Stopwatch.GetTimestamp(), 0.0);
+        var (ids, sampledAt, rate) = (0, Stopwatch.GetTimestamp(), 0.0);
         try
         {
-            while (!end.IsCancellationRequested)
+            while (!stopSource.IsCancellationRequested)
             {
-                await LookAsync(observer);
-                if (Stopwatch.GetElapsedTime(at).TotalSeconds is var seconds and >= 0.5)
+                await RefreshClusterInfoAsync(observer);
+                if (Stopwatch.GetElapsedTime(sampledAt).TotalSeconds is var seconds and >= 0.5)
                 {
-                    (rate, ids, at) = ((_state.Ids - ids) / seconds, _state.Ids, Stopwatch.GetTimestamp());
+                    (rate, ids, sampledAt) = (
+                        (_state.IdCount - ids) / seconds,
+                        _state.IdCount,
+                        Stopwatch.GetTimestamp()
+                    );
                 }
 
-                view.Show(_state, rate, [.. cluster.Members.Select(Shown)]);
-                await Task.Delay(_down is null ? Frame : Pause, CancellationToken.None);
+                view.Render(_state, rate, [.. cluster.Members.Select(ToDemoMember)]);
+                await Task.Delay(_killedMember is null ? FrameInterval : PollInterval, CancellationToken.None);
             }
         }
         finally
         {
-            await end.CancelAsync();
+            await stopSource.CancelAsync();
         }
     }
 
-    private async Task LookAsync(OrdoClient observer)
+    private async Task RefreshClusterInfoAsync(OrdoClient observer)
     {
         try
         {
-            _seen = await observer.DescribeClusterAsync(end.Token);
+            _clusterInfo = await observer.DescribeClusterAsync(stopSource.Token);
         }
         catch (Exception failure) when (failure is OrdoException or OperationCanceledException)
         {
@@ -190,11 +199,11 @@ internal sealed class DemoRun(DemoPlan plan, IDemoView view, TemporaryCluster cl
         }
     }
 
-    private DemoMember Shown(MemberEntry member)
+    private DemoMember ToDemoMember(ClusterFileMember member)
     {
-        var role = _seen?.Members.FirstOrDefault(seen => seen.Id == member.Id)?.Role ?? "-";
-        return new DemoMember(member.Id, role, cluster.ProcessOf(member));
+        var role = _clusterInfo?.Members.FirstOrDefault(info => info.Id == member.Id)?.Role ?? "-";
+        return new DemoMember(member.Id, role, cluster.GetProcessId(member));
     }
 
-    private void Tell(string what) => view.Tell(_state.Elapsed, what);
+    private void ReportEvent(string message) => view.WriteEvent(_state.Elapsed, message);
 }

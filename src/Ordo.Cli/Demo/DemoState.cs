@@ -4,42 +4,48 @@ using Ordo.Cli.Bench;
 namespace Ordo.Cli.Demo;
 
 /// <summary>One kill of a leader and what came of it.</summary>
-internal sealed record DemoKill(int Member, TimeSpan Gap, TimeSpan Wait, int Leader, TimeSpan Ready);
+internal sealed record FailoverResult(
+    int KilledMemberId,
+    TimeSpan FailoverTime,
+    TimeSpan LongestWait,
+    int NewLeaderId,
+    TimeSpan RecoveryTime
+);
 
-internal sealed record DemoMember(int Id, string Role, int Process);
+internal sealed record DemoMember(int Id, string Role, int ProcessId);
 
 /// <summary>What callers got so far, and how long they waited for it. Any thread may use it.</summary>
-internal sealed class DemoState(Recorder recorder, int callers)
+internal sealed class DemoState(SampleRecorder recorder, int callers)
 {
-    private readonly long _began = Stopwatch.GetTimestamp();
+    private readonly long _startedAt = Stopwatch.GetTimestamp();
     private readonly Lock _lock = new();
-    private readonly long[] _asked = new long[callers];
-    private long _lastAt = Stopwatch.GetTimestamp();
-    private TimeSpan _longestSilence;
+    private readonly long[] _lastRequestedAt = new long[callers];
+    private long _lastIdAt = Stopwatch.GetTimestamp();
+    private TimeSpan _longestStall;
     private TimeSpan _longestWait;
-    private long _highest;
+    private long _highestId;
 
-    public TimeSpan Elapsed => Stopwatch.GetElapsedTime(_began);
-    public TimeSpan Silence => Stopwatch.GetElapsedTime(Volatile.Read(ref _lastAt));
-    public int Ids => recorder.Count;
-    public long Highest => Volatile.Read(ref _highest);
+    public TimeSpan Elapsed => Stopwatch.GetElapsedTime(_startedAt);
+    public TimeSpan TimeSinceLastId => Stopwatch.GetElapsedTime(Volatile.Read(ref _lastIdAt));
+    public int IdCount => recorder.Count;
+    public long HighestId => Volatile.Read(ref _highestId);
     public bool IsFull => recorder.IsFull;
 
     /// <summary>What is wrong with the ids; asked for when no caller takes any more.</summary>
-    public string? Fault() => recorder.Fault(step: 1);
+    public string? FindViolation() => recorder.FindViolation(step: 1);
 
     /// <summary>A caller, counted from 0, was given an id. False when there is no room for more.</summary>
-    public bool Given(int caller, long id, long asked)
+    public bool RecordId(int caller, long id, long requestedAt)
     {
         lock (_lock)
         {
             var now = Stopwatch.GetTimestamp();
-            var (silence, wait) = (Stopwatch.GetElapsedTime(_lastAt, now), Stopwatch.GetElapsedTime(asked, now));
-            _longestSilence = silence > _longestSilence ? silence : _longestSilence;
+            var (stall, wait) = (Stopwatch.GetElapsedTime(_lastIdAt, now), Stopwatch.GetElapsedTime(requestedAt, now));
+            _longestStall = stall > _longestStall ? stall : _longestStall;
             _longestWait = wait > _longestWait ? wait : _longestWait;
-            _lastAt = now;
-            _asked[caller] = asked;
-            _highest = Math.Max(_highest, id);
+            _lastIdAt = now;
+            _lastRequestedAt[caller] = requestedAt;
+            _highestId = Math.Max(_highestId, id);
             return recorder.Add(id, wait);
         }
     }
@@ -51,32 +57,32 @@ internal sealed class DemoState(Recorder recorder, int callers)
     {
         lock (_lock)
         {
-            return Array.TrueForAll(_asked, asked => asked > timestamp);
+            return Array.TrueForAll(_lastRequestedAt, requestedAt => requestedAt > timestamp);
         }
     }
 
-    public void ForgetWaits()
+    public void ResetWaitTimes()
     {
         lock (_lock)
         {
-            (_longestSilence, _longestWait) = (TimeSpan.Zero, TimeSpan.Zero);
+            (_longestStall, _longestWait) = (TimeSpan.Zero, TimeSpan.Zero);
         }
     }
 
-    /// <summary>The longest time without an id since <see cref="ForgetWaits"/>, the present one included.</summary>
-    public TimeSpan LongestSilence()
+    /// <summary>The longest time without an id since <see cref="ResetWaitTimes"/>, the present one included.</summary>
+    public TimeSpan GetLongestStall()
     {
         lock (_lock)
         {
-            var present = Stopwatch.GetElapsedTime(_lastAt);
-            return present > _longestSilence ? present : _longestSilence;
+            var current = Stopwatch.GetElapsedTime(_lastIdAt);
+            return current > _longestStall ? current : _longestStall;
         }
     }
 
     /// <summary>
-    /// The longest time that a caller waited for an id, of those that came since <see cref="ForgetWaits"/>.
+    /// The longest time that a caller waited for an id, of those that came since <see cref="ResetWaitTimes"/>.
     /// </summary>
-    public TimeSpan LongestWait()
+    public TimeSpan GetLongestWait()
     {
         lock (_lock)
         {

@@ -12,72 +12,72 @@ internal sealed class LiveDemoView : IDemoView
     private const int MaxColumns = 79;
 
     private readonly Lock _lock = new();
-    private readonly Queue<string> _story = new();
-    private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly Task _live;
-    private IRenderable _picture = new Text("starting three members");
+    private readonly Queue<string> _eventLines = new();
+    private readonly TaskCompletionSource _completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly Task _displayTask;
+    private IRenderable _frame = new Text("starting three members");
     private LiveDisplayContext? _context;
 
     public LiveDemoView() =>
-        _live = AnsiConsole
-            .Live(_picture)
+        _displayTask = AnsiConsole
+            .Live(_frame)
             .StartAsync(context =>
             {
                 _context = context;
-                return _ended.Task;
+                return _completion.Task;
             });
 
-    public void Tell(TimeSpan at, string what)
+    public void WriteEvent(TimeSpan elapsed, string message)
     {
         lock (_lock)
         {
-            _story.Enqueue(PlainDemoView.Line(at, what));
-            if (_story.Count > MaxLines)
+            _eventLines.Enqueue(PlainDemoView.FormatEvent(elapsed, message));
+            if (_eventLines.Count > MaxLines)
             {
-                _story.Dequeue();
+                _eventLines.Dequeue();
             }
         }
     }
 
-    public void Show(DemoState state, double rate, IReadOnlyList<DemoMember> members)
+    public void Render(DemoState state, double rate, IReadOnlyList<DemoMember> members)
     {
         lock (_lock)
         {
-            _picture = Picture(state, rate, members, _story);
-            _context?.UpdateTarget(_picture);
+            _frame = BuildFrame(state, rate, members, _eventLines);
+            _context?.UpdateTarget(_frame);
         }
     }
 
     public async ValueTask DisposeAsync()
     {
-        _ended.TrySetResult();
-        await _live;
+        _completion.TrySetResult();
+        await _displayTask;
     }
 
-    public static IRenderable Picture(
+    public static IRenderable BuildFrame(
         DemoState state,
         double rate,
         IReadOnlyList<DemoMember> members,
-        IEnumerable<string> story
+        IEnumerable<string> eventLines
     )
     {
         var table = new Table().RoundedBorder().AddColumn("member").AddColumn("role").AddColumn("process");
         foreach (var member in members)
         {
             var role =
-                member.Process == 0 ? "[red]killed[/]"
+                member.ProcessId == 0 ? "[red]killed[/]"
                 : member.Role == "leader" ? "[green]leader[/]"
                 : Markup.Escape(member.Role);
-            table.AddRow($"{member.Id}", role, member.Process == 0 ? "-" : $"{member.Process}");
+            table.AddRow($"{member.Id}", role, member.ProcessId == 0 ? "-" : $"{member.ProcessId}");
         }
 
         var ids =
-            $"ids: [bold]{state.Ids}[/]   {rate:F0}/s   highest: [bold]{state.Highest}[/]   "
-            + $"since the last: {state.Silence.TotalMilliseconds:F0} ms";
+            $"ids: [bold]{state.IdCount}[/]   {rate:F0}/s   highest: [bold]{state.HighestId}[/]   "
+            + $"since the last: {state.TimeSinceLastId.TotalMilliseconds:F0} ms";
         return new Rows([
             table,
             new Markup(ids),
-            .. story.Select(line => new Text(line.Length <= MaxColumns ? line : line[..MaxColumns])),
+            .. eventLines.Select(line => new Text(line.Length <= MaxColumns ? line : line[..MaxColumns])),
         ]);
     }
 }

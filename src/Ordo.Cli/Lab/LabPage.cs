@@ -9,58 +9,58 @@ namespace Ordo.Cli.Lab;
 /// </summary>
 internal sealed class LabPage : IDisposable
 {
-    private const string Project = "tools/Ordo.Lab";
+    private const string ProjectPath = "tools/Ordo.Lab";
     private const string BuildScript = "tools/Ordo.Lab/build";
-    private const string Defects = "tools/Ordo.Simulator/InjectedBugs";
+    private const string InjectedBugsPath = "tools/Ordo.Simulator/InjectedBugs";
 
     /// <summary>What the page is made of, besides what says how to build.</summary>
     private static readonly string[] SourceFolders =
     [
-        Project,
+        ProjectPath,
         "src/Ordo.Primitives",
         "src/Ordo.Raft",
         "src/Ordo.StateMachine",
         "src/Ordo.Storage",
         "src/Ordo.Replication",
         "tools/Ordo.Simulation",
-        Defects,
+        InjectedBugsPath,
     ];
 
-    private static readonly TimeSpan TidiesUp = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan BuildExitTimeout = TimeSpan.FromSeconds(2);
 
-    private readonly string? _sources;
-    private readonly SemaphoreSlim _oneBuild = new(1);
+    private readonly string? _sourceRoot;
+    private readonly SemaphoreSlim _buildLock = new(1);
 
-    private LabPage(string folder, string? sources)
+    private LabPage(string folder, string? sourceRoot)
     {
         Folder = folder;
-        _sources = sources;
+        _sourceRoot = sourceRoot;
     }
 
     public string Folder { get; }
 
-    public static async Task<LabPage> FindAsync(string? folder, CancellationToken stop)
+    public static async Task<LabPage> FindOrBuildAsync(string? folder, CancellationToken stop)
     {
         if (folder is not null)
         {
             return File.Exists(Path.Combine(folder, "_framework", "dotnet.js"))
-                ? new LabPage(Path.GetFullPath(folder), sources: null)
+                ? new LabPage(Path.GetFullPath(folder), sourceRoot: null)
                 : throw new CommandException(
                     $"There is no lab in '{folder}': name the folder into which lab.zip of the release was unpacked.",
-                    CommandException.Usage
+                    CommandException.UsageExitCode
                 );
         }
 
         var root = AppContext.BaseDirectory;
-        while (root is not null && !File.Exists(Path.Combine(root, Project, "Ordo.Lab.csproj")))
+        while (root is not null && !File.Exists(Path.Combine(root, ProjectPath, "Ordo.Lab.csproj")))
         {
             root = Path.GetDirectoryName(root);
         }
 
         return root is null
             ? throw new CommandException(
-                $"This program has no sources around it: unpack lab.zip of the release, and name its folder: {ProgramName.Typed} lab FOLDER.",
-                CommandException.Usage
+                $"This program has no sources around it: unpack lab.zip of the release, and name its folder: {ProgramName.AsInvoked} lab FOLDER.",
+                CommandException.UsageExitCode
             )
             : new LabPage(await BuildAsync(root, stop), root);
     }
@@ -70,49 +70,49 @@ internal sealed class LabPage : IDisposable
     /// some of them ready.
     /// </summary>
     /// <param name="path">What the browser asks for; anything else than such a machine is left alone.</param>
-    public async Task CompleteAsync(string path, CancellationToken stop)
+    public async Task BuildInjectedBugOnDemandAsync(string path, CancellationToken stop)
     {
-        const string Before = "/_framework/dotnet.",
-            After = ".js";
+        const string Prefix = "/_framework/dotnet.",
+            Suffix = ".js";
         if (
-            _sources is null
-            || path.Length <= Before.Length + After.Length
-            || !path.StartsWith(Before, StringComparison.Ordinal)
-            || !path.EndsWith(After, StringComparison.Ordinal)
+            _sourceRoot is null
+            || path.Length <= Prefix.Length + Suffix.Length
+            || !path.StartsWith(Prefix, StringComparison.Ordinal)
+            || !path.EndsWith(Suffix, StringComparison.Ordinal)
         )
         {
             return;
         }
 
-        var defect = path[Before.Length..^After.Length];
+        var bugName = path[Prefix.Length..^Suffix.Length];
         if (
-            !defect.All(letter => letter is '-' or (>= 'a' and <= 'z'))
-            || !File.Exists(Path.Combine(_sources, Defects, $"{defect}.patch"))
+            !bugName.All(letter => letter is '-' or (>= 'a' and <= 'z'))
+            || !File.Exists(Path.Combine(_sourceRoot, InjectedBugsPath, $"{bugName}.patch"))
         )
         {
             return;
         }
 
-        await _oneBuild.WaitAsync(stop);
+        await _buildLock.WaitAsync(stop);
         try
         {
             if (!File.Exists(Folder + path))
             {
-                ErrorLine.Tell($"building the machine with the defect {defect}, which takes half a minute");
-                await RunBuildAsync(_sources, [Path.GetDirectoryName(Folder)!, defect], stop);
+                StandardError.WriteLine($"building the machine with the defect {bugName}, which takes half a minute");
+                await RunBuildAsync(_sourceRoot, [Path.GetDirectoryName(Folder)!, bugName], stop);
             }
         }
-        catch (CommandException problem)
+        catch (CommandException exception)
         {
-            ErrorLine.Tell(problem.Message);
+            StandardError.WriteLine(exception.Message);
         }
         finally
         {
-            _oneBuild.Release();
+            _buildLock.Release();
         }
     }
 
-    public void Dispose() => _oneBuild.Dispose();
+    public void Dispose() => _buildLock.Dispose();
 
     /// <summary>
     /// Each state of the sources has its own folder: a build changes nothing of what another process hands out.
@@ -120,10 +120,10 @@ internal sealed class LabPage : IDisposable
     private static async Task<string> BuildAsync(string root, CancellationToken stop)
     {
         var folder = Path.Combine(root, "artifacts", "lab");
-        var page = Path.Combine(folder, $"page-{NewestChange(root).Ticks}");
+        var page = Path.Combine(folder, $"page-{GetLastSourceChangeTime(root).Ticks}");
         if (!Directory.Exists(page))
         {
-            ErrorLine.Tell("building the page, which takes about a minute the first time");
+            StandardError.WriteLine("building the page, which takes about a minute the first time");
             var next = Path.Combine(folder, $"next-{Environment.ProcessId}");
             await RunBuildAsync(root, [next], stop);
             foreach (
@@ -141,49 +141,49 @@ internal sealed class LabPage : IDisposable
 
     private static async Task RunBuildAsync(string root, string[] arguments, CancellationToken stop)
     {
-        var start = new ProcessStartInfo(Path.Combine(root, BuildScript), arguments)
+        var startInfo = new ProcessStartInfo(Path.Combine(root, BuildScript), arguments)
         {
             RedirectStandardOutput = true,
             RedirectStandardInput = true,
             UseShellExecute = false,
         };
-        using var build = StartOrExplain(start);
+        using var build = StartBuildProcess(startInfo);
         try
         {
             build.StandardInput.Close();
-            var said = await build.StandardOutput.ReadToEndAsync(stop);
+            var output = await build.StandardOutput.ReadToEndAsync(stop);
             await build.WaitForExitAsync(stop);
             if (build.ExitCode != 0)
             {
                 throw new CommandException(
-                    $"The page cannot be built: {said.Split('\n').FirstOrDefault(line => line.Contains("error", StringComparison.Ordinal))?.Trim() ?? said.Trim()}"
+                    $"The page cannot be built: {output.Split('\n').FirstOrDefault(line => line.Contains("error", StringComparison.Ordinal))?.Trim() ?? output.Trim()}"
                 );
             }
         }
         catch (OperationCanceledException)
         {
-            build.WaitForExit(TidiesUp); // In a terminal it is asked to stop, too.
+            build.WaitForExit(BuildExitTimeout); // In a terminal it is asked to stop, too.
             build.Kill(entireProcessTree: true);
             throw;
         }
     }
 
-    private static Process StartOrExplain(ProcessStartInfo start)
+    private static Process StartBuildProcess(ProcessStartInfo startInfo)
     {
         try
         {
-            return Process.Start(start)!;
+            return Process.Start(startInfo)!;
         }
-        catch (Win32Exception problem)
+        catch (Win32Exception exception)
         {
             throw new CommandException(
-                $"The page is built by a script for bash, which does not start here ({problem.Message}). Take lab.zip of a release: {ProgramName.Typed} lab FOLDER."
+                $"The page is built by a script for bash, which does not start here ({exception.Message}). Take lab.zip of a release: {ProgramName.AsInvoked} lab FOLDER."
             );
         }
     }
 
     /// <summary>Folders count, too: theirs is the time at which a file was added or removed.</summary>
-    private static DateTime NewestChange(string root) =>
+    private static DateTime GetLastSourceChangeTime(string root) =>
         SourceFolders
             .Select(folder => Path.Combine(root, folder))
             .SelectMany(folder =>

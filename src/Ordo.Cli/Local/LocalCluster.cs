@@ -9,33 +9,33 @@ namespace Ordo.Cli.Local;
 /// Runs the members of a local cluster until it is asked to stop, and starts those that end again when that is wanted.
 /// </summary>
 internal sealed class LocalCluster(
-    IReadOnlyList<MemberEntry> members,
-    Func<MemberEntry, Task<IMemberRun>> start,
-    MemberCommand command,
-    IUpReport report,
-    StartWatch watch,
-    bool restarts
+    IReadOnlyList<ClusterFileMember> members,
+    Func<ClusterFileMember, Task<IRunningMember>> start,
+    MemberCommandLine commandLine,
+    IClusterReporter reporter,
+    StartupMonitor startupMonitor,
+    bool autoRestart
 )
 {
-    private readonly ConcurrentDictionary<int, IMemberRun> _runs = [];
+    private readonly ConcurrentDictionary<int, IRunningMember> _runningMembers = [];
 
     /// <exception cref="CommandException">All members have ended.</exception>
     public async Task RunAsync(CancellationToken stop)
     {
-        using var all = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        var started = new List<(MemberEntry Member, MemberAttempt Attempt)>();
+        using var monitorCancellation = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        var started = new List<(ClusterFileMember Member, StartAttempt Attempt)>();
         foreach (var member in members)
         {
             started.Add((member, await StartAsync(member)));
         }
 
-        report.Started([.. started.Select(one => (one.Member, one.Attempt.Run?.ProcessId ?? 0))]);
-        var ready = watch.RunAsync(all.Token);
-        await Task.WhenAll(started.Select(one => KeepAsync(one.Member, one.Attempt, stop)));
-        await all.CancelAsync();
+        reporter.OnStarted([.. started.Select(entry => (entry.Member, entry.Attempt.RunningMember?.ProcessId ?? 0))]);
+        var ready = startupMonitor.RunAsync(monitorCancellation.Token);
+        await Task.WhenAll(started.Select(entry => SuperviseAsync(entry.Member, entry.Attempt, stop)));
+        await monitorCancellation.CancelAsync();
         await ready;
         await Task.WhenAll(
-            _runs.Values.Select(async run =>
+            _runningMembers.Values.Select(async run =>
             {
                 await run.StopAsync();
                 await run.DisposeAsync();
@@ -49,72 +49,72 @@ internal sealed class LocalCluster(
         }
     }
 
-    private async Task<MemberAttempt> StartAsync(MemberEntry member)
+    private async Task<StartAttempt> StartAsync(ClusterFileMember member)
     {
-        var began = Stopwatch.GetTimestamp();
+        var startedAt = Stopwatch.GetTimestamp();
         try
         {
             var run = await start(member);
-            _runs[member.Id] = run;
-            return new MemberAttempt(run, run.Ended, began);
+            _runningMembers[member.Id] = run;
+            return new StartAttempt(run, run.Completion, startedAt);
         }
-        catch (MemberStartFailure failure)
+        catch (LocalMemberStartException failure)
         {
-            return new MemberAttempt(null, Task.FromResult<string?>(failure.Message), began);
+            return new StartAttempt(null, Task.FromResult<string?>(failure.Message), startedAt);
         }
     }
 
     /// <summary>Returns when the member has ended for good, or when all shall stop.</summary>
-    private async Task KeepAsync(MemberEntry member, MemberAttempt attempt, CancellationToken stop)
+    private async Task SuperviseAsync(ClusterFileMember member, StartAttempt attempt, CancellationToken stop)
     {
-        var delay = new RestartDelay();
-        while (await EndAsync(attempt, stop) is { } reason)
+        var backoff = new RestartBackoff();
+        while (await WaitForExitAsync(attempt, stop) is { } reason)
         {
-            if (_runs.TryRemove(member.Id, out var ended))
+            if (_runningMembers.TryRemove(member.Id, out var exited))
             {
-                await ended.DisposeAsync();
+                await exited.DisposeAsync();
             }
 
-            TimeSpan? wait = restarts ? delay.After(Stopwatch.GetElapsedTime(attempt.Began)) : null;
-            report.Ended(member, reason, command.AsLine(member), wait);
-            watch.Ended(member);
-            if (wait is not { } time || !await WaitAsync(time, stop))
+            TimeSpan? wait = autoRestart ? backoff.NextDelay(Stopwatch.GetElapsedTime(attempt.StartedAt)) : null;
+            reporter.OnMemberExited(member, reason, commandLine.ToShellCommand(member), wait);
+            startupMonitor.OnMemberExited(member);
+            if (wait is not { } time || !await TryDelayAsync(time, stop))
             {
                 return;
             }
 
             attempt = await StartAsync(member);
-            if (attempt.Run is { } run)
+            if (attempt.RunningMember is { } run)
             {
-                report.Restarted(member, run.ProcessId);
+                reporter.OnMemberRestarted(member, run.ProcessId);
             }
         }
     }
 
     /// <summary>Why the member ended; null when all shall stop.</summary>
-    private static async Task<string?> EndAsync(MemberAttempt attempt, CancellationToken stop)
+    private static async Task<string?> WaitForExitAsync(StartAttempt attempt, CancellationToken stop)
     {
         var stopped = Task.Delay(Timeout.Infinite, stop);
-        if (await Task.WhenAny(attempt.Ended, stopped) == stopped)
+        if (await Task.WhenAny(attempt.Completion, stopped) == stopped)
         {
             return null;
         }
 
-        var reason = await attempt.Ended;
+        var reason = await attempt.Completion;
         if (reason is null)
         {
-            await MemberProcess.SignalSpreadAsync(stop);
+            await MemberProcess.WaitForSignalPropagationAsync(stop);
         }
 
-        return stop.IsCancellationRequested ? null : reason ?? MemberProcess.AskedTo;
+        return stop.IsCancellationRequested ? null : reason ?? MemberProcess.StopRequestedReason;
     }
 
-    private static async Task<bool> WaitAsync(TimeSpan time, CancellationToken stop)
+    private static async Task<bool> TryDelayAsync(TimeSpan time, CancellationToken stop)
     {
         await Task.Delay(time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return !stop.IsCancellationRequested;
     }
 
     /// <summary>A member's latest start, which may have failed.</summary>
-    private sealed record MemberAttempt(IMemberRun? Run, Task<string?> Ended, long Began);
+    private sealed record StartAttempt(IRunningMember? RunningMember, Task<string?> Completion, long StartedAt);
 }

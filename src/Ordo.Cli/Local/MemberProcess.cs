@@ -4,14 +4,14 @@ using Ordo.Server.Options;
 namespace Ordo.Cli.Local;
 
 /// <summary>A member in a child process.</summary>
-internal sealed class MemberProcess : IMemberRun
+internal sealed class MemberProcess : IRunningMember
 {
     /// <summary>The reason of a member that was asked to end, but not by <c>ordo up</c>.</summary>
-    public const string AskedTo = "it was asked to";
+    public const string StopRequestedReason = "it was asked to";
 
-    private const string Killed = "killed by ";
+    private const string KilledReasonPrefix = "killed by ";
 
-    private static readonly TimeSpan SignalSpread = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan SignalPropagationDelay = TimeSpan.FromMilliseconds(500);
 
     private readonly ChildProcess _process;
     private readonly bool _isQuiet;
@@ -19,24 +19,24 @@ internal sealed class MemberProcess : IMemberRun
     private MemberProcess(ChildProcess process, bool isQuiet)
     {
         (_process, _isQuiet) = (process, isQuiet);
-        Ended = WaitAsync();
+        Completion = WaitForExitAsync();
     }
 
     public int ProcessId => _process.Id;
 
-    public Task<string?> Ended { get; }
+    public Task<string?> Completion { get; }
 
     /// <summary>Starts the child.</summary>
-    /// <exception cref="MemberStartFailure">The program cannot be started.</exception>
-    public static MemberProcess Start(MemberCommand command, MemberEntry member, bool isQuiet = false)
+    /// <exception cref="LocalMemberStartException">The program cannot be started.</exception>
+    public static MemberProcess Start(MemberCommandLine commandLine, ClusterFileMember member, bool isQuiet = false)
     {
         try
         {
-            return new MemberProcess(command.Start(member, isQuiet), isQuiet);
+            return new MemberProcess(commandLine.Start(member, isQuiet), isQuiet);
         }
         catch (CommandException failure)
         {
-            throw new MemberStartFailure(failure.Message);
+            throw new LocalMemberStartException(failure.Message);
         }
     }
 
@@ -52,21 +52,21 @@ internal sealed class MemberProcess : IMemberRun
     }
 
     /// <summary>Whether nothing is wrong with a member that ended for this reason, but somebody ended it.</summary>
-    public static bool WasAskedFromOutside(string reason) =>
-        reason == AskedTo || reason.StartsWith(Killed, StringComparison.Ordinal);
+    public static bool WasStoppedExternally(string reason) =>
+        reason == StopRequestedReason || reason.StartsWith(KilledReasonPrefix, StringComparison.Ordinal);
 
     /// <summary>
     /// Returns when a signal has reached this process too: Ctrl-C in a terminal may end a member first.
     /// </summary>
-    public static async Task SignalSpreadAsync(CancellationToken stop) =>
-        await Task.Delay(SignalSpread, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    public static async Task WaitForSignalPropagationAsync(CancellationToken stop) =>
+        await Task.Delay(SignalPropagationDelay, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
-    private async Task<string?> WaitAsync() =>
-        await _process.Ended switch
+    private async Task<string?> WaitForExitAsync() =>
+        await _process.Exited switch
         {
             { ExitCode: 0 } => null,
-            { Signal: not null } end => $"{end}",
-            var end when _isQuiet => $"{end}: {end.LastError?.TrimEnd('.') ?? "it said nothing"}",
-            var end => $"{end}, and its last line on standard error says why",
+            { Signal: not null } exit => $"{exit}",
+            var exit when _isQuiet => $"{exit}: {exit.LastErrorLine?.TrimEnd('.') ?? "it said nothing"}",
+            var exit => $"{exit}, and its last line on standard error says why",
         };
 }

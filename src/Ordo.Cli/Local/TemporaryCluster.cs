@@ -7,17 +7,17 @@ namespace Ordo.Cli.Local;
 /// <summary>
 /// A new cluster of member processes, which end with this object, and with this process however it ends.
 /// </summary>
-internal sealed class TemporaryCluster(ClusterFolder folder) : IAsyncDisposable
+internal sealed class TemporaryCluster(LocalClusterDirectory folder) : IAsyncDisposable
 {
     /// <summary>
     /// How long a member may take until it is ready. Alone on a machine it takes a third of a second.
     /// </summary>
-    private static readonly TimeSpan ReadyLimit = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan ReadyTimeout = TimeSpan.FromSeconds(60);
 
-    private readonly MemberCommand _command = folder.MemberCommand();
+    private readonly MemberCommandLine _commandLine = folder.CreateMemberCommandLine();
     private readonly ConcurrentDictionary<int, MemberProcess> _processes = [];
 
-    public IReadOnlyList<MemberEntry> Members => folder.Cluster.Members;
+    public IReadOnlyList<ClusterFileMember> Members => folder.Cluster.Members;
 
     /// <summary>
     /// Starts all members over an empty or missing directory, on free ports, and waits until each is ready.
@@ -32,7 +32,7 @@ internal sealed class TemporaryCluster(ClusterFolder folder) : IAsyncDisposable
     )
     {
         var cluster = new TemporaryCluster(
-            ClusterFolder.Open(directory, members, Ports.FindFreeBase(members), etcd: etcd)
+            LocalClusterDirectory.Open(directory, members, ClusterPorts.FindFreeBasePort(members), etcd: etcd)
         );
         try
         {
@@ -41,7 +41,7 @@ internal sealed class TemporaryCluster(ClusterFolder folder) : IAsyncDisposable
                 cluster.StartMember(member);
             }
 
-            await Task.WhenAll(cluster.Members.Select(member => cluster.ReadyAsync(member, stop)));
+            await Task.WhenAll(cluster.Members.Select(member => cluster.WaitUntilReadyAsync(member, stop)));
             return cluster;
         }
         catch
@@ -52,25 +52,25 @@ internal sealed class TemporaryCluster(ClusterFolder folder) : IAsyncDisposable
     }
 
     /// <summary>The process of a member; 0 while none runs.</summary>
-    public int ProcessOf(MemberEntry member) =>
+    public int GetProcessId(ClusterFileMember member) =>
         _processes.TryGetValue(member.Id, out var process) ? process.ProcessId : 0;
 
-    public string DirectoryOf(MemberEntry member) => ClusterFile.DataDirectory(folder.ConfigPath, member);
+    public string GetDataDirectory(ClusterFileMember member) => ClusterFile.GetDataDirectory(folder.ConfigPath, member);
 
-    public void StartMember(MemberEntry member)
+    public void StartMember(ClusterFileMember member)
     {
         try
         {
-            _processes[member.Id] = MemberProcess.Start(_command, member, isQuiet: true);
+            _processes[member.Id] = MemberProcess.Start(_commandLine, member, isQuiet: true);
         }
-        catch (MemberStartFailure failure)
+        catch (LocalMemberStartException failure)
         {
             throw new CommandException($"Member {member.Id} cannot be started: {failure.Message}");
         }
     }
 
     /// <summary>Kills a member's process, as a crash does, and waits until it is gone.</summary>
-    public async Task KillAsync(MemberEntry member)
+    public async Task KillAsync(ClusterFileMember member)
     {
         _processes.TryRemove(member.Id, out var process);
         await process!.KillAsync();
@@ -78,7 +78,7 @@ internal sealed class TemporaryCluster(ClusterFolder folder) : IAsyncDisposable
     }
 
     /// <summary>Asks a member's process to end, and waits until it has.</summary>
-    public async Task StopAsync(MemberEntry member)
+    public async Task StopAsync(ClusterFileMember member)
     {
         _processes.TryRemove(member.Id, out var process);
         await process!.StopAsync();
@@ -87,21 +87,21 @@ internal sealed class TemporaryCluster(ClusterFolder folder) : IAsyncDisposable
 
     /// <summary>Waits until a member that was started says that it is ready.</summary>
     /// <exception cref="CommandException">It has ended, or takes too long.</exception>
-    public async Task ReadyAsync(MemberEntry member, CancellationToken stop)
+    public async Task WaitUntilReadyAsync(ClusterFileMember member, CancellationToken stop)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        limit.CancelAfter(ReadyLimit);
-        var ended = _processes[member.Id].Ended;
-        var ready = MemberReadiness.WaitAsync(member, limit.Token);
-        if (await Task.WhenAny(ready, ended) == ended)
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        timeout.CancelAfter(ReadyTimeout);
+        var exited = _processes[member.Id].Completion;
+        var ready = MemberReadiness.WaitAsync(member, timeout.Token);
+        if (await Task.WhenAny(ready, exited) == exited)
         {
-            var reason = await ended ?? MemberProcess.AskedTo;
-            if (MemberProcess.WasAskedFromOutside(reason))
+            var reason = await exited ?? MemberProcess.StopRequestedReason;
+            if (MemberProcess.WasStoppedExternally(reason))
             {
-                await MemberProcess.SignalSpreadAsync(stop);
+                await MemberProcess.WaitForSignalPropagationAsync(stop);
             }
 
-            await limit.CancelAsync();
+            await timeout.CancelAsync();
             stop.ThrowIfCancellationRequested();
             throw new CommandException($"Member {member.Id} ended at its start: {reason}.");
         }
@@ -112,7 +112,7 @@ internal sealed class TemporaryCluster(ClusterFolder folder) : IAsyncDisposable
         }
         catch (OperationCanceledException) when (!stop.IsCancellationRequested)
         {
-            throw new CommandException($"Member {member.Id} is not ready after {ReadyLimit.TotalSeconds:0} s.");
+            throw new CommandException($"Member {member.Id} is not ready after {ReadyTimeout.TotalSeconds:0} s.");
         }
     }
 

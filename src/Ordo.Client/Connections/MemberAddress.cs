@@ -8,24 +8,23 @@ namespace Ordo.Client.Connections;
 internal static class MemberAddress
 {
     /// <summary>What <c>ordo up</c> starts when nothing else is asked for.</summary>
-    public static readonly string[] Default = ["127.0.0.1:7410", "127.0.0.1:7420", "127.0.0.1:7430"];
+    public static readonly string[] DefaultEndpoints = ["127.0.0.1:7410", "127.0.0.1:7420", "127.0.0.1:7430"];
 
     public static bool TryParse(string? text, out Uri address)
     {
-        var whole = text?.Contains("://", StringComparison.Ordinal) == true ? text : $"http://{text}";
-        _ = Uri.TryCreate(whole.Trim(), UriKind.Absolute, out var uri);
+        var url = text?.Contains("://", StringComparison.Ordinal) == true ? text : $"http://{text}";
+        _ = Uri.TryCreate(url.Trim(), UriKind.Absolute, out var uri);
         address = uri!;
-        return uri is { Scheme: "http" or "https", PathAndQuery: "/", Fragment: "", UserInfo: "" }
-            && HasPort(whole, uri);
+        return uri is { Scheme: "http" or "https", PathAndQuery: "/", Fragment: "", UserInfo: "" } && HasPort(url, uri);
     }
 
     /// <summary>
     /// The other members' addresses come without a scheme: they speak what the member that told them speaks.
     /// </summary>
-    public static bool TryParse(string text, Uri toldBy, out Uri address) =>
-        TryParse($"{toldBy.Scheme}://{text}", out address);
+    public static bool TryParse(string text, Uri sourceAddress, out Uri address) =>
+        TryParse($"{sourceAddress.Scheme}://{text}", out address);
 
     // The scheme's default port would be taken without a word, and no member listens there.
-    private static bool HasPort(string whole, Uri uri) =>
-        whole.TrimEnd('/').EndsWith($":{uri.Port.ToString(CultureInfo.InvariantCulture)}", StringComparison.Ordinal);
+    private static bool HasPort(string url, Uri uri) =>
+        url.TrimEnd('/').EndsWith($":{uri.Port.ToString(CultureInfo.InvariantCulture)}", StringComparison.Ordinal);
 }

@@ -22,7 +22,7 @@ internal sealed class MemberChannel : IDisposable
     public MemberChannel(Uri address, ClientSettings settings)
     {
         _clock = settings.Clock;
-        var connections = new SocketsHttpHandler
+        var handler = new SocketsHttpHandler
         {
             UseProxy = false,
             UseCookies = false,
@@ -36,20 +36,20 @@ internal sealed class MemberChannel : IDisposable
         };
         if (settings.Certificate is { } certificate)
         {
-            connections.SslOptions.ClientCertificates = [certificate];
+            handler.SslOptions.ClientCertificates = [certificate];
         }
 
         _channel = GrpcChannel.ForAddress(
             address,
-            new GrpcChannelOptions { HttpHandler = new SentNotes(connections), DisposeHttpClient = true }
+            new GrpcChannelOptions { HttpHandler = new SendTrackingHandler(handler), DisposeHttpClient = true }
         );
-        var calls = settings.Token is not { Length: > 0 } token
+        var invoker = settings.Token is not { Length: > 0 } token
             ? _channel.CreateCallInvoker()
-            : _channel.Intercept(headers => With(headers, token));
-        Cluster = new Cluster.ClusterClient(calls);
-        Sequences = new Sequences.SequencesClient(calls);
-        Registers = new Registers.RegistersClient(calls);
-        Topics = new Topics.TopicsClient(calls);
+            : _channel.Intercept(headers => AddBearerToken(headers, token));
+        Cluster = new Cluster.ClusterClient(invoker);
+        Sequences = new Sequences.SequencesClient(invoker);
+        Registers = new Registers.RegistersClient(invoker);
+        Topics = new Topics.TopicsClient(invoker);
     }
 
     public Cluster.ClusterClient Cluster { get; }
@@ -59,55 +59,58 @@ internal sealed class MemberChannel : IDisposable
     public Topics.TopicsClient Topics { get; }
 
     /// <summary>One message there, one back.</summary>
-    /// <exception cref="CallException">It did not end well, or the channel was closed before.</exception>
+    /// <exception cref="MemberCallException">It did not end well, or the channel was closed before.</exception>
     /// <exception cref="OperationCanceledException">
-    /// Its inner <see cref="CallException"/> tells whether the request had left.
+    /// Its inner <see cref="MemberCallException"/> tells whether the request had left.
     /// </exception>
     public async Task<TReply> CallAsync<TRequest, TReply>(
-        MemberMethod<TRequest, TReply> method,
+        UnaryRpc<TRequest, TReply> method,
         TRequest request,
-        TimeSpan limit,
-        CancellationToken cancellation
+        TimeSpan timeout,
+        CancellationToken cancellationToken
     )
     {
-        using var late = new CancellationTokenSource(limit, _clock);
-        using var ends = CancellationTokenSource.CreateLinkedTokenSource(cancellation, late.Token);
-        var sent = SentNotes.Begin();
+        using var timeoutSource = new CancellationTokenSource(timeout, _clock);
+        using var linkedSource = CancellationTokenSource.CreateLinkedTokenSource(
+            cancellationToken,
+            timeoutSource.Token
+        );
+        var sendTracker = SendTrackingHandler.BeginTracking();
         try
         {
-            using var call = method(this, request, new CallOptions(cancellationToken: ends.Token));
+            using var call = method(this, request, new CallOptions(cancellationToken: linkedSource.Token));
             return await call.ResponseAsync.ConfigureAwait(false);
         }
-        catch (ObjectDisposedException closed)
+        catch (ObjectDisposedException disposed)
         {
-            throw Closed(closed);
+            throw CreateClosedException(disposed);
         }
         catch (RpcException failure)
         {
-            var ended = failure.StatusCode == StatusCode.Cancelled && ends.IsCancellationRequested;
-            var told = ended
-                ? new CallException(StatusCode.DeadlineExceeded, "The call took longer than it may.", failure)
-                : new CallException(failure);
-            told =
-                sent.End() && !told.IsRefusedStream
-                    ? told
-                    : new CallException(told.Code, told.Message, told) { WasSent = false };
-            throw ended && cancellation.IsCancellationRequested
-                ? new OperationCanceledException(told.Message, told, cancellation)
-                : told;
+            var wasCanceled = failure.StatusCode == StatusCode.Cancelled && linkedSource.IsCancellationRequested;
+            var error = wasCanceled
+                ? new MemberCallException(StatusCode.DeadlineExceeded, "The call took longer than it may.", failure)
+                : new MemberCallException(failure);
+            error =
+                sendTracker.Complete() && !error.IsHttp2RefusedStream
+                    ? error
+                    : new MemberCallException(error.StatusCode, error.Message, error) { WasSent = false };
+            throw wasCanceled && cancellationToken.IsCancellationRequested
+                ? new OperationCanceledException(error.Message, error, cancellationToken)
+                : error;
         }
     }
 
-    /// <exception cref="CallException">The channel was closed.</exception>
-    public AsyncDuplexStreamingCall<NextFrame, NextReplyFrame> OpenStream(CancellationToken cancellation)
+    /// <exception cref="MemberCallException">The channel was closed.</exception>
+    public AsyncDuplexStreamingCall<NextFrame, NextReplyFrame> OpenStream(CancellationToken cancellationToken)
     {
         try
         {
-            return Sequences.NextStream(cancellationToken: cancellation);
+            return Sequences.NextStream(cancellationToken: cancellationToken);
         }
-        catch (ObjectDisposedException closed)
+        catch (ObjectDisposedException disposed)
         {
-            throw Closed(closed);
+            throw CreateClosedException(disposed);
         }
     }
 
@@ -123,14 +126,17 @@ internal sealed class MemberChannel : IDisposable
         _socket?.Dispose();
     }
 
-    private static Metadata With(Metadata headers, string token) =>
+    private static Metadata AddBearerToken(Metadata headers, string token) =>
         [.. headers, new Metadata.Entry("authorization", $"Bearer {token}")];
 
     /// <summary>Somebody else found the member broken a moment ago, and nothing of this call has left.</summary>
-    private static CallException Closed(ObjectDisposedException cause) =>
+    private static MemberCallException CreateClosedException(ObjectDisposedException cause) =>
         new(StatusCode.Unavailable, "its connection was closed.", cause) { WasSent = false };
 
-    private async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken cancellation)
+    private async ValueTask<Stream> ConnectAsync(
+        SocketsHttpConnectionContext context,
+        CancellationToken cancellationToken
+    )
     {
         Socket socket;
         lock (_lock)
@@ -145,7 +151,7 @@ internal sealed class MemberChannel : IDisposable
 
         try
         {
-            await socket.ConnectAsync(context.DnsEndPoint, cancellation).ConfigureAwait(false);
+            await socket.ConnectAsync(context.DnsEndPoint, cancellationToken).ConfigureAwait(false);
             return new NetworkStream(socket, ownsSocket: true);
         }
         catch
@@ -157,7 +163,7 @@ internal sealed class MemberChannel : IDisposable
 }
 
 /// <summary>One of a member's methods with one answer.</summary>
-internal delegate AsyncUnaryCall<TReply> MemberMethod<TRequest, TReply>(
+internal delegate AsyncUnaryCall<TReply> UnaryRpc<TRequest, TReply>(
     MemberChannel member,
     TRequest request,
     CallOptions options

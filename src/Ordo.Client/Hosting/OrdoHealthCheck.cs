@@ -12,7 +12,7 @@ internal sealed class OrdoHealthCheck(IOrdoClient client) : IHealthCheck
     )
     {
         var cluster = await CheckClusterAsync(context, cancellationToken).ConfigureAwait(false);
-        return await ReplicaRegistry.CombineAsync(client, cluster, context).ConfigureAwait(false);
+        return await ReplicaRegistry.CombineHealthAsync(client, cluster, context).ConfigureAwait(false);
     }
 
     private async Task<HealthCheckResult> CheckClusterAsync(
@@ -22,14 +22,16 @@ internal sealed class OrdoHealthCheck(IOrdoClient client) : IHealthCheck
     {
         try
         {
-            var cluster = client is OrdoClient own // Who asks for health does not wait for it.
-                ? Answers.ClusterOf(await own.Calls.DescribeNowAsync(cancellationToken).ConfigureAwait(false))
+            var cluster = client is OrdoClient grpcClient // Who asks for health does not wait for it.
+                ? ProtocolMapper.ToClusterInfo(
+                    await grpcClient.Invoker.DescribeFailFastAsync(cancellationToken).ConfigureAwait(false)
+                )
                 : await client.DescribeClusterAsync(cancellationToken).ConfigureAwait(false);
-            return cluster.Leader is { } leader
-                ? HealthCheckResult.Healthy($"Member {cluster.AnsweredBy} answers; member {leader} leads.")
+            return cluster.LeaderId is { } leader
+                ? HealthCheckResult.Healthy($"Member {cluster.RespondingMemberId} answers; member {leader} leads.")
                 : new HealthCheckResult(
                     context.Registration.FailureStatus,
-                    $"Member {cluster.AnsweredBy} answers, and knows no leader."
+                    $"Member {cluster.RespondingMemberId} answers, and knows no leader."
                 );
         }
         catch (OrdoException failure)

@@ -56,14 +56,15 @@ internal sealed class CheckpointFormat<TState>
     {
         try
         {
-            var end = checkpoint.Span.IndexOf(Separator);
-            if (end < 0)
+            var separatorIndex = checkpoint.Span.IndexOf(Separator);
+            if (separatorIndex < 0)
             {
                 throw new JsonException("It was not written by a replica.");
             }
 
-            var results = JsonSerializer.Deserialize<StoredResult[]>(checkpoint.Span[..end]) ?? [];
-            var state = _serializer.Deserialize(checkpoint[(end + 1)..]) ?? throw new JsonException("It is empty.");
+            var results = JsonSerializer.Deserialize<StoredResult[]>(checkpoint.Span[..separatorIndex]) ?? [];
+            var state = _serializer.Deserialize(checkpoint[(separatorIndex + 1)..])
+                ?? throw new JsonException("It is empty.");
             return (state, results);
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
@@ -74,11 +75,13 @@ internal sealed class CheckpointFormat<TState>
 
     private sealed class DefaultSerializer : IReplicaSerializer<TState>
     {
-        private readonly FieldSerializer _fields = new(typeof(TState), typeof(TState).Assembly);
+        private readonly FieldSerializer _fieldSerializer = new(typeof(TState), typeof(TState).Assembly);
 
         public byte[] Serialize(TState state) =>
-            _fields.Problem is { } problem ? throw new NotSupportedException(problem) : _fields.Serialize(state);
+            _fieldSerializer.ValidationError is { } error
+                ? throw new NotSupportedException(error)
+                : _fieldSerializer.Serialize(state);
 
-        public TState Deserialize(ReadOnlyMemory<byte> data) => (TState)_fields.Deserialize(data)!;
+        public TState Deserialize(ReadOnlyMemory<byte> data) => (TState)_fieldSerializer.Deserialize(data)!;
     }
 }

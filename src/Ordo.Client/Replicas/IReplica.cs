@@ -10,7 +10,7 @@ namespace Ordo.Client;
 /// </remarks>
 /// <typeparam name="TCommand">What can be submitted; it travels as JSON.</typeparam>
 /// <typeparam name="TResult">What the submitter gets back.</typeparam>
-public interface IReplicated<in TCommand, out TResult>
+public interface IReplicatedState<in TCommand, out TResult>
 {
     /// <summary>
     /// Changes the state. It is called once for each command, in one order everywhere, and never during a read.
@@ -20,7 +20,7 @@ public interface IReplicated<in TCommand, out TResult>
 
 /// <summary>This process's copy of a state that changes in the same order in every process.</summary>
 /// <typeparam name="TState">
-/// The state, which implements <see cref="IReplicated{TCommand, TResult}"/>. Checkpoints save all of its instance
+/// The state, which implements <see cref="IReplicatedState{TCommand, TResult}"/>. Checkpoints save all of its instance
 /// fields, including private ones, except those marked with <see cref="NonSerializedAttribute"/>.
 /// </typeparam>
 public interface IReplica<out TState> : IAsyncDisposable
@@ -29,17 +29,17 @@ public interface IReplica<out TState> : IAsyncDisposable
     ITopic Topic { get; }
 
     /// <summary>The offset of the last command that this copy has applied; 0 when there was none.</summary>
-    long Offset { get; }
+    long AppliedOffset { get; }
 
     /// <summary>
     /// Reads from this process's memory, between two commands. It may lag behind: see <see cref="SyncAsync"/>.
     /// </summary>
-    /// <param name="read">Must be quick, change nothing and give back no part of the state that changes.</param>
-    /// <exception cref="OrdoNotDoneException">The replica has not joined yet.</exception>
-    TResult Read<TResult>(Func<TState, TResult> read);
+    /// <param name="query">Must be quick, change nothing and give back no part of the state that changes.</param>
+    /// <exception cref="OrdoUnavailableException">The replica has not joined yet.</exception>
+    TResult Read<TResult>(Func<TState, TResult> query);
 
     /// <summary>Waits until this copy covers everything that was acknowledged anywhere before the call.</summary>
-    /// <exception cref="OrdoNotDoneException">
+    /// <exception cref="OrdoUnavailableException">
     /// No member answered in time, or the replica stands still at a command.
     /// </exception>
     Task SyncAsync(CancellationToken cancellationToken = default);
@@ -49,14 +49,14 @@ public interface IReplica<out TState> : IAsyncDisposable
     /// type arguments.
     /// </summary>
     /// <param name="command">The command, which is sent as JSON.</param>
-    /// <param name="key">
+    /// <param name="idempotencyKey">
     /// An idempotency key of 1 to 200 visible ASCII characters, or null. For 7 days, the same command with the same key
     /// is applied only once, whichever process submits it. A retry returns a copy of the original result.
     /// </param>
     /// <param name="cancellationToken">Ends the wait. The command may still be applied.</param>
-    /// <returns>What <see cref="IReplicated{TCommand, TResult}.Apply"/> returned for the command.</returns>
+    /// <returns>What <see cref="IReplicatedState{TCommand, TResult}.Apply"/> returned for the command.</returns>
     /// <exception cref="ArgumentException">The key is invalid, or the command's JSON would lose data.</exception>
-    /// <exception cref="OrdoRefusedException">
+    /// <exception cref="OrdoRejectedException">
     /// The call was rejected and changed nothing. For example, the replica is stuck, or the key was used for another
     /// command.
     /// </exception>
@@ -64,13 +64,13 @@ public interface IReplica<out TState> : IAsyncDisposable
     /// The command was applied or skipped, but its result is not stored (see
     /// <see cref="ReplicaOptions.MaxStoredResults"/>).
     /// </exception>
-    /// <exception cref="OrdoNotDoneException">The call changed nothing, and it is safe to retry.</exception>
-    /// <exception cref="OrdoUnknownException">
+    /// <exception cref="OrdoUnavailableException">The call changed nothing, and it is safe to retry.</exception>
+    /// <exception cref="OrdoOutcomeUnknownException">
     /// The command may have been applied, or may still be. It is safe to retry with the same key.
     /// </exception>
     Task<TResult> SubmitAsync<TCommand, TResult>(
         TCommand command,
-        string? key,
+        string? idempotencyKey,
         CancellationToken cancellationToken = default
     );
 }
@@ -82,27 +82,27 @@ public static class ReplicaExtensions
     /// Has a command applied in every process, in one order, and gives back what applying it here returned.
     /// </summary>
     /// <exception cref="ArgumentException">The command's JSON would lose data.</exception>
-    /// <exception cref="OrdoNotDoneException">It was not applied anywhere, and never will be.</exception>
-    /// <exception cref="OrdoUnknownException">
+    /// <exception cref="OrdoUnavailableException">It was not applied anywhere, and never will be.</exception>
+    /// <exception cref="OrdoOutcomeUnknownException">
     /// It may have been applied, or may still be: the outcome was not seen in time.
     /// </exception>
     public static Task<TResult> SubmitAsync<TCommand, TResult>(
-        this IReplica<IReplicated<TCommand, TResult>> replica,
+        this IReplica<IReplicatedState<TCommand, TResult>> replica,
         TCommand command,
         CancellationToken cancellationToken = default
-    ) => SubmitAsync(replica, command, key: null, cancellationToken);
+    ) => SubmitAsync(replica, command, idempotencyKey: null, cancellationToken);
 
     /// <summary>Applies a command in every process, and only once for each idempotency key.</summary>
     /// <inheritdoc cref="IReplica{TState}.SubmitAsync"/>
     public static Task<TResult> SubmitAsync<TCommand, TResult>(
-        this IReplica<IReplicated<TCommand, TResult>> replica,
+        this IReplica<IReplicatedState<TCommand, TResult>> replica,
         TCommand command,
-        string? key,
+        string? idempotencyKey,
         CancellationToken cancellationToken = default
     )
     {
         ArgumentNullException.ThrowIfNull(replica);
-        return replica.SubmitAsync<TCommand, TResult>(command, key, cancellationToken);
+        return replica.SubmitAsync<TCommand, TResult>(command, idempotencyKey, cancellationToken);
     }
 
     /// <summary>
@@ -113,7 +113,7 @@ public static class ReplicaExtensions
     /// <param name="options">Null for the defaults.</param>
     /// <param name="cancellationToken">Ends the wait for the state of now.</param>
     /// <exception cref="ArgumentException">
-    /// The state cannot be saved, or it does not implement <see cref="IReplicated{TCommand, TResult}"/> exactly once.
+    /// The state cannot be saved, or it does not implement <see cref="IReplicatedState{TCommand, TResult}"/> exactly once.
     /// The message names the field or property at fault.
     /// </exception>
     public static Task<IReplica<TState>> JoinAsync<TState>(
@@ -131,7 +131,7 @@ public static class ReplicaExtensions
     /// <returns>The replica, which keeps up with the topic until it is disposed.</returns>
     /// <exception cref="ArgumentException">
     /// The serializer does not restore the initial state, or the state does not implement
-    /// <see cref="IReplicated{TCommand, TResult}"/> exactly once.
+    /// <see cref="IReplicatedState{TCommand, TResult}"/> exactly once.
     /// </exception>
     public static Task<IReplica<TState>> JoinAsync<TState>(
         this ITopic topic,

@@ -19,61 +19,63 @@ internal sealed partial class Replica<TState>(
 ) : IReplica<TState>, IHealthCheck
     where TState : class, new()
 {
-    private const string Type = "application/json; id="; // Behind it the submitter's name for the command, by which it knows it again.
+    private const string CommandTypePrefix = "application/json; id="; // Behind it the submitter's name for the command, by which it knows it again.
 
     /// <summary>
     /// The type of a command with an idempotency key, followed by the key's hash. It does not name the submitter,
     /// because the cluster accepts a retry only if the whole message is the same.
     /// </summary>
-    private const string KeyedType = "application/json; key=";
+    private const string KeyedCommandTypePrefix = "application/json; key=";
 
     /// <summary>How long one command may take before the replica counts as stuck.</summary>
     private const long MaxApplyMs = 10_000;
 
-    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1); // Between two looks whether a command is skipped, or the cluster there.
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1); // Between two looks whether a command is skipped, or the cluster there.
 
-    private readonly CommandsOf<TState> _commands = CommandsOf<TState>.Find();
-    private readonly CheckpointFormat<TState> _format = new(serializer);
-    private readonly StoredResults _results = CreateResults(options);
+    private readonly CommandDispatcher<TState> _dispatcher = CommandDispatcher<TState>.Create();
+    private readonly CheckpointFormat<TState> _checkpointFormat = new(serializer);
+    private readonly StoredResultCache _results = CreateResultCache(options);
     private readonly ReplicaRegistry? _registry = (topic as IReplicaOwner)?.Replicas;
-    private readonly ConcurrentDictionary<string, TaskCompletionSource<object?>> _submitted = new();
-    private readonly PriorityQueue<TaskCompletionSource, long> _waiting = new();
-    private readonly CheckpointPlan _checkpoints = new(topic, options, IsUnderTest(topic));
-    private readonly CancellationTokenSource _stop = new();
+    private readonly ConcurrentDictionary<string, TaskCompletionSource<object?>> _pendingCommands = new();
+    private readonly PriorityQueue<TaskCompletionSource, long> _offsetWaiters = new();
+    private readonly CheckpointScheduler _checkpointScheduler = new(topic, options, IsUnderTest(topic));
+    private readonly CancellationTokenSource _stopSource = new();
     private readonly Lock _lock = new();
-    private readonly string _self = $"{Random.Shared.NextInt64():x16}";
-    private Task _running = Task.CompletedTask;
+    private readonly string _replicaId = $"{Random.Shared.NextInt64():x16}";
+    private Task _runTask = Task.CompletedTask;
     private TState? _state;
-    private TopicPlace _next;
-    private long _shown; // How far reads have seen it: while it is built again they wait for that.
-    private long _number;
+    private TopicCursor _cursor;
+    private long _minReadableOffset; // How far reads have seen it: while it is built again they wait for that.
+    private long _commandCounter;
     private long _applyingSinceMs; // Zero while no command is being applied.
     private volatile bool _hasJoined;
     private volatile Exception? _failure; // What keeps the loop from following the topic.
-    private volatile StandStill? _standsStill;
+    private volatile Stall? _stall;
 
     /// <summary>What this copy cannot take: the command at a place, or where it is to begin; and why.</summary>
-    private sealed record StandStill(TopicPlace At, bool IsBeginning, Exception Cause);
+    private sealed record Stall(TopicCursor Cursor, bool IsAtLoad, Exception Cause);
 
     public ITopic Topic => topic;
 
-    public long Offset
+    public long AppliedOffset
     {
         get
         {
             lock (_lock)
             {
-                return Math.Max(0, _next.Next - 1);
+                return Math.Max(0, _cursor.Offset - 1);
             }
         }
     }
 
-    public TResult Read<TResult>(Func<TState, TResult> read)
+    public TResult Read<TResult>(Func<TState, TResult> query)
     {
-        ArgumentNullException.ThrowIfNull(read);
+        ArgumentNullException.ThrowIfNull(query);
         lock (_lock)
         {
-            return _hasJoined && _state is { } state && _next.Next >= _shown ? read(state) : throw NotJoined();
+            return _hasJoined && _state is { } state && _cursor.Offset >= _minReadableOffset
+                ? query(state)
+                : throw CreateNotJoinedException();
         }
     }
 
@@ -88,7 +90,7 @@ internal sealed partial class Replica<TState>(
         {
             result = new HealthCheckResult(context.Registration.FailureStatus, description, cause);
         }
-        else if (_checkpoints.Failure is { } failure)
+        else if (_checkpointScheduler.LastFailure is { } failure)
         {
             result = HealthCheckResult.Degraded(
                 $"Cannot checkpoint the replica of {topic.Name}. {failure.Message}",
@@ -100,22 +102,22 @@ internal sealed partial class Replica<TState>(
     }
 
     /// <summary>Starts to keep up, and waits until this copy has what there is now.</summary>
-    public async Task JoinAsync(CancellationToken cancellation)
+    public async Task JoinAsync(CancellationToken cancellationToken)
     {
-        if (_running.IsCompleted)
+        if (_runTask.IsCompleted)
         {
             _registry?.Add(this);
-            _running = OwnContext.RunAsync(() => RunAsync(_stop.Token));
+            _runTask = DetachedContext.RunAsync(() => RunAsync(_stopSource.Token));
         }
 
         try
         {
-            await SyncAsync(cancellation).ConfigureAwait(false);
+            await SyncAsync(cancellationToken).ConfigureAwait(false);
         }
-        catch (OrdoNotDoneException) when (_standsStill is { IsBeginning: false } still)
+        catch (OrdoUnavailableException) when (_stall is { IsAtLoad: false } stall)
         {
-            await ReachedAsync(still.At with { Next = still.At.Next - 1 })
-                .WaitAsync(cancellation)
+            await WaitUntilAppliedAsync(stall.Cursor with { Offset = stall.Cursor.Offset - 1 })
+                .WaitAsync(cancellationToken)
                 .ConfigureAwait(false); // What can be had; the log says what to do.
         }
 
@@ -124,54 +126,56 @@ internal sealed partial class Replica<TState>(
 
     public async Task SyncAsync(CancellationToken cancellationToken = default)
     {
-        var found = await topic.GetAsync(cancellationToken: cancellationToken).ConfigureAwait(false);
-        await ReachedAsync(new TopicPlace(found?.Last ?? 0, found?.Id ?? 0))
+        var topicInfo = await topic.GetAsync(cancellationToken: cancellationToken).ConfigureAwait(false);
+        await WaitUntilAppliedAsync(new TopicCursor(topicInfo?.LastOffset ?? 0, topicInfo?.Id ?? 0))
             .WaitAsync(cancellationToken)
             .ConfigureAwait(false);
     }
 
     public async Task<TResult> SubmitAsync<TCommand, TResult>(
         TCommand command,
-        string? key,
+        string? idempotencyKey,
         CancellationToken cancellationToken = default
     )
     {
-        Limits.CheckKey(key);
-        var json = _commands.Write(command, options.Json);
-        var submitted = key is null
+        ClientLimits.CheckIdempotencyKey(idempotencyKey);
+        var json = _dispatcher.Serialize(command, options.JsonOptions);
+        var submitTask = idempotencyKey is null
             ? SubmitWithoutKeyAsync(json, cancellationToken)
-            : SubmitWithKeyAsync(json, key, cancellationToken);
-        return (TResult)(await submitted.ConfigureAwait(false))!;
+            : SubmitWithKeyAsync(json, idempotencyKey, cancellationToken);
+        return (TResult)(await submitTask.ConfigureAwait(false))!;
     }
 
     public async ValueTask DisposeAsync()
     {
-        if (!_stop.IsCancellationRequested)
+        if (!_stopSource.IsCancellationRequested)
         {
             _registry?.Remove(this);
-            await _stop.CancelAsync().ConfigureAwait(false);
-            await _running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            EndSubmitted(new OrdoUnknownException("The replica was closed before the command was applied here."));
-            EndWaiting(new OrdoNotDoneException("The replica was closed."));
+            await _stopSource.CancelAsync().ConfigureAwait(false);
+            await _runTask.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            FailPendingCommands(
+                new OrdoOutcomeUnknownException("The replica was closed before the command was applied here.")
+            );
+            FailWaiters(new OrdoUnavailableException("The replica was closed."));
         }
     }
 
     private static bool IsUnderTest(ITopic topic) => topic is IReplicaOwner { Replicas.IsUnderTest: true };
 
-    private static StoredResults CreateResults(ReplicaOptions options)
+    private static StoredResultCache CreateResultCache(ReplicaOptions options)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(options.MaxStoredResults, 1);
-        return new StoredResults(
-            static () => new FieldSerializer(CommandsOf<TState>.Find().ResultType, typeof(TState).Assembly),
+        return new StoredResultCache(
+            static () => new FieldSerializer(CommandDispatcher<TState>.Create().ResultType, typeof(TState).Assembly),
             options.MaxStoredResults
         );
     }
 
     private (string Description, Exception? Cause)? FindFault()
     {
-        if (_standsStill is { } still)
+        if (_stall is { } stall)
         {
-            return (WordsOf(still), still.Cause);
+            return (FormatStall(stall), stall.Cause);
         }
 
         if (_failure is { } failure)
@@ -179,8 +183,8 @@ internal sealed partial class Replica<TState>(
             return ($"The replica of {topic.Name} cannot follow its topic: {failure.Message}", failure);
         }
 
-        var since = Volatile.Read(ref _applyingSinceMs);
-        if (since != 0 && Environment.TickCount64 - since > MaxApplyMs)
+        var applyingSinceMs = Volatile.Read(ref _applyingSinceMs);
+        if (applyingSinceMs != 0 && Environment.TickCount64 - applyingSinceMs > MaxApplyMs)
         {
             return ($"The replica of {topic.Name} has spent more than {MaxApplyMs / 1000} s on one command.", null);
         }
@@ -188,28 +192,32 @@ internal sealed partial class Replica<TState>(
         return _hasJoined ? null : ($"The replica of {topic.Name} has not joined yet.", null);
     }
 
-    private OrdoNotDoneException NotJoined() =>
+    private OrdoUnavailableException CreateNotJoinedException() =>
         new($"The replica of {topic.Name} has not joined yet, or is being built again. Retry after a moment.");
 
     private void ThrowIfCannotSubmit()
     {
-        ObjectDisposedException.ThrowIf(_stop.IsCancellationRequested, this);
-        if (_standsStill is { } still)
+        ObjectDisposedException.ThrowIf(_stopSource.IsCancellationRequested, this);
+        if (_stall is { } stall)
         {
-            throw Refusal(still);
+            throw CreateStallException(stall);
         }
 
         if (!_hasJoined)
         {
-            throw NotJoined(); // Publishing now could create the topic without its retention settings.
+            throw CreateNotJoinedException(); // Publishing now could create the topic without its retention settings.
         }
     }
 
     /// <summary>Publishes a command once for its key, and returns its stored result.</summary>
-    private async Task<object?> SubmitWithKeyAsync(byte[] json, string key, CancellationToken cancellationToken)
+    private async Task<object?> SubmitWithKeyAsync(
+        byte[] json,
+        string idempotencyKey,
+        CancellationToken cancellationToken
+    )
     {
         ThrowIfCannotSubmit();
-        var keyHash = Convert.ToHexStringLower(SHA256.HashData(Encoding.ASCII.GetBytes(key)), 0, 8);
+        var keyHash = Convert.ToHexStringLower(SHA256.HashData(Encoding.ASCII.GetBytes(idempotencyKey)), 0, 8);
         lock (_lock)
         {
             _results.Pin(keyHash); // Otherwise, concurrent commands could evict the result before it is looked up.
@@ -217,7 +225,7 @@ internal sealed partial class Replica<TState>(
 
         try
         {
-            return await PublishWithKeyAsync(json, key, keyHash, cancellationToken).ConfigureAwait(false);
+            return await PublishWithKeyAsync(json, idempotencyKey, keyHash, cancellationToken).ConfigureAwait(false);
         }
         finally
         {
@@ -230,20 +238,22 @@ internal sealed partial class Replica<TState>(
 
     private async Task<object?> PublishWithKeyAsync(
         byte[] json,
-        string key,
+        string idempotencyKey,
         string keyHash,
         CancellationToken cancellationToken
     )
     {
-        var offset = await topic.PublishAsync(json, KeyedType + keyHash, key, cancellationToken).ConfigureAwait(false);
+        var offset = await topic
+            .PublishAsync(json, KeyedCommandTypePrefix + keyHash, idempotencyKey, cancellationToken)
+            .ConfigureAwait(false);
         Exception? failure = null;
         try
         {
             await SyncAsync(cancellationToken).ConfigureAwait(false);
         }
-        catch (Exception caught) when (caught is OrdoException or ObjectDisposedException)
+        catch (Exception exception) when (exception is OrdoException or ObjectDisposedException)
         {
-            failure = caught;
+            failure = exception;
         }
 
         lock (_lock)
@@ -256,7 +266,7 @@ internal sealed partial class Replica<TState>(
 
         if (failure is not null)
         {
-            throw new OrdoUnknownException(
+            throw new OrdoOutcomeUnknownException(
                 $"The command has offset {offset}, but this replica has not applied it. {failure.Message}",
                 failure
             );
@@ -264,23 +274,25 @@ internal sealed partial class Replica<TState>(
 
         throw new OrdoResultExpiredException(
             offset,
-            $"The command with the key '{key}' has offset {offset} and was applied or skipped, but its result is not "
+            $"The command with the key '{idempotencyKey}' has offset {offset} and was applied or skipped, but its result is not "
                 + "stored. Do not submit it with another key. Read the state instead."
         );
     }
 
     private async Task<object?> SubmitWithoutKeyAsync(byte[] json, CancellationToken cancellationToken)
     {
-        var id = $"{_self}-{Interlocked.Increment(ref _number)}";
+        var id = $"{_replicaId}-{Interlocked.Increment(ref _commandCounter)}";
         var applied = new TaskCompletionSource<object?>(TaskCreationOptions.RunContinuationsAsynchronously);
-        _submitted[id] = applied;
+        _pendingCommands[id] = applied;
         try
         {
             ThrowIfCannotSubmit(); // This follows the registration, so that a later stop also ends this wait.
-            await topic.PublishAsync(json, Type + id, cancellationToken: cancellationToken).ConfigureAwait(false);
+            await topic
+                .PublishAsync(json, CommandTypePrefix + id, cancellationToken: cancellationToken)
+                .ConfigureAwait(false);
             return await applied.Task.WaitAsync(cancellationToken).ConfigureAwait(false);
         }
-        catch (OrdoUnknownException) when (!applied.Task.IsFaulted)
+        catch (OrdoOutcomeUnknownException) when (!applied.Task.IsFaulted)
         {
             // Only its answer may have been lost: once this copy has all that there is, the command is here or not
             // ordered so far.
@@ -294,45 +306,48 @@ internal sealed partial class Replica<TState>(
         }
         finally
         {
-            _submitted.TryRemove(id, out _);
+            _pendingCommands.TryRemove(id, out _);
         }
     }
 
-    private async Task RunAsync(CancellationToken stop)
+    private async Task RunAsync(CancellationToken cancellationToken)
     {
-        while (!stop.IsCancellationRequested)
+        while (!cancellationToken.IsCancellationRequested)
         {
             try
             {
                 if (_state is null)
                 {
-                    await LoadAsync(stop).ConfigureAwait(false);
+                    await LoadAsync(cancellationToken).ConfigureAwait(false);
                 }
                 else if (_failure is not null)
                 {
                     // A quiet topic would not show that the failure is over.
-                    await topic.GetAsync(cancellationToken: stop).ConfigureAwait(false);
+                    await topic.GetAsync(cancellationToken: cancellationToken).ConfigureAwait(false);
                 }
 
                 _failure = null;
-                await FollowAsync(stop).ConfigureAwait(false);
+                await ApplyMessagesAsync(cancellationToken).ConfigureAwait(false);
                 if (_state is null)
                 {
                     continue;
                 }
             }
-            catch (OrdoException gone)
-                when (gone is OrdoHistoryGoneException or OrdoRefusedException { Refusal: OrdoRefusal.UnknownTopic })
+            catch (OrdoException exception)
+                when (exception
+                        is OrdoOffsetOutOfRangeException
+                            or OrdoRejectedException { ErrorCode: OrdoErrorCode.TopicNotFound }
+                )
             {
                 _state = null; // It was away for long: the newest checkpoint has what is gone, and perhaps what was submitted here. Or the topic was removed.
-                EndSubmitted(
-                    new OrdoUnknownException(
+                FailPendingCommands(
+                    new OrdoOutcomeUnknownException(
                         "This copy was behind, and has taken over a checkpoint: the command may have been applied."
                     )
                 );
                 continue;
             }
-            catch (OperationCanceledException) when (stop.IsCancellationRequested)
+            catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
             {
                 return;
             }
@@ -340,145 +355,147 @@ internal sealed partial class Replica<TState>(
             catch (Exception failure)
 #pragma warning restore CA1031
             {
-                if (failure.Message != _failure?.Message && failure.Message != _standsStill?.Cause.Message)
+                if (failure.Message != _failure?.Message && failure.Message != _stall?.Cause.Message)
                 {
-                    LogWaits(options.Log, topic.Name, failure.Message); // Once, however long it lasts.
+                    LogRetrying(options.Logger, topic.Name, failure.Message); // Once, however long it lasts.
                 }
 
                 _failure = failure;
-                if (failure is OrdoRefusedException rejection)
+                if (failure is OrdoRejectedException rejection)
                 {
-                    EndWaiting(rejection); // Waiting does not help, for example if a permission is missing.
+                    FailWaiters(rejection); // Waiting does not help, for example if a permission is missing.
                 }
             }
 
-            await Task.Delay(Pause, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(RetryDelay, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
     /// <summary>Takes over the newest checkpoint, or begins with nothing.</summary>
-    private async Task LoadAsync(CancellationToken stop)
+    private async Task LoadAsync(CancellationToken cancellationToken)
     {
-        var found = await topic.GetAsync(cancellationToken: stop).ConfigureAwait(false);
-        if (found is null)
+        var topicInfo = await topic.GetAsync(cancellationToken: cancellationToken).ConfigureAwait(false);
+        if (topicInfo is null)
         {
-            await _checkpoints.CreateTopicAsync(stop).ConfigureAwait(false);
-            found = await topic.GetAsync(cancellationToken: stop).ConfigureAwait(false)
-                ?? throw new OrdoNotDoneException("The topic was removed.");
+            await _checkpointScheduler.CreateTopicAsync(cancellationToken).ConfigureAwait(false);
+            topicInfo = await topic.GetAsync(cancellationToken: cancellationToken).ConfigureAwait(false)
+                ?? throw new OrdoUnavailableException("The topic was removed.");
         }
 
         // The checkpoint is read second, so that it covers every message that was found to be trimmed.
-        var checkpoint = await topic.GetCheckpointAsync(stop).ConfigureAwait(false);
-        var next = checkpoint?.Next ?? new TopicPlace(1, found.Id);
+        var checkpoint = await topic.GetCheckpointAsync(cancellationToken).ConfigureAwait(false);
+        var cursor = checkpoint?.NextCursor ?? new TopicCursor(1, topicInfo.Id);
         try
         {
-            if (checkpoint is null && found.First > 1)
+            if (checkpoint is null && topicInfo.FirstOffset > 1)
             {
                 throw new NotSupportedException(
-                    $"its first messages are gone, and no checkpoint stands for them; give such a topic limits with {nameof(TopicLimits.OnlyCovered)}."
+                    $"its first messages are gone, and no checkpoint stands for them; give such a topic limits with {nameof(TopicRetention.RequireCheckpoint)}."
                 );
             }
 
-            var (state, results) = checkpoint is null ? (new TState(), []) : _format.Decode(checkpoint.State);
-            Begin(state, results, next);
+            var (state, results) = checkpoint is null ? (new TState(), []) : _checkpointFormat.Decode(checkpoint.State);
+            ResetState(state, results, cursor);
         }
         catch (NotSupportedException failure)
         {
-            StandAt(new StandStill(next, IsBeginning: true, failure));
-            throw Refusal(_standsStill!);
+            EnterStall(new Stall(cursor, IsAtLoad: true, failure));
+            throw CreateStallException(_stall!);
         }
 
-        _checkpoints.Loaded(checkpoint);
-        Tell();
+        _checkpointScheduler.OnCheckpointLoaded(checkpoint);
+        NotifyWaiters();
     }
 
-    private void Begin(TState state, StoredResult[] results, TopicPlace next)
+    private void ResetState(TState state, StoredResult[] results, TopicCursor cursor)
     {
-        bool isOther;
+        bool isRecreatedTopic;
         lock (_lock)
         {
-            isOther = _next.Topic != 0 && _next.Topic != next.Topic;
-            _shown = isOther ? 0 : _shown;
-            (_state, _next) = (state, next);
+            isRecreatedTopic = _cursor.TopicId != 0 && _cursor.TopicId != cursor.TopicId;
+            _minReadableOffset = isRecreatedTopic ? 0 : _minReadableOffset;
+            (_state, _cursor) = (state, cursor);
             _results.Load(results);
         }
 
-        if (isOther)
+        if (isRecreatedTopic)
         {
-            LogBegins(options.Log, topic.Name, Math.Max(0, next.Next - 1));
-            EndWaiting(new OrdoNotDoneException($"The topic {topic.Name} was removed, and created again."));
+            LogTopicRecreated(options.Logger, topic.Name, Math.Max(0, cursor.Offset - 1));
+            FailWaiters(new OrdoUnavailableException($"The topic {topic.Name} was removed, and created again."));
         }
 
         if (
-            _standsStill is { } still
-            && (still.IsBeginning || still.At.Topic != next.Topic || still.At.Next < next.Next)
+            _stall is { } stall
+            && (stall.IsAtLoad || stall.Cursor.TopicId != cursor.TopicId || stall.Cursor.Offset < cursor.Offset)
         )
         {
-            _standsStill = null; // It was about something that this copy need not take any more.
+            _stall = null; // It was about something that this copy need not take any more.
         }
     }
 
     /// <summary>Applies what comes, until a command cannot be applied.</summary>
-    private async Task FollowAsync(CancellationToken stop)
+    private async Task ApplyMessagesAsync(CancellationToken cancellationToken)
     {
-        await foreach (var message in topic.ReadAsync(_next, stop).ConfigureAwait(false))
+        await foreach (var message in topic.ReadAsync(_cursor, cancellationToken).ConfigureAwait(false))
         {
-            var isDue = _checkpoints.IsDue(message);
+            var isDue = _checkpointScheduler.IsDue(message);
             byte[]? verifiedState = null;
-            if (message.Skipped)
+            if (message.IsSkipped)
             {
-                Pass(message);
+                SkipMessage(message);
             }
             else if (
-                message.Offset == _standsStill?.At.Next
-                || !TryApply(message, verifies: isDue && IsUnderTest(topic), out verifiedState)
+                message.Offset == _stall?.Cursor.Offset
+                || !TryApply(message, verifyState: isDue && IsUnderTest(topic), out verifiedState)
             )
             {
                 return;
             }
 
-            Tell();
+            NotifyWaiters();
             if (isDue)
             {
-                await _checkpoints.SaveAsync(message, () => Save(verifiedState), stop).ConfigureAwait(false);
+                await _checkpointScheduler
+                    .SaveAsync(message, () => EncodeCheckpoint(verifiedState), cancellationToken)
+                    .ConfigureAwait(false);
             }
         }
     }
 
-    /// <param name="verifies">Whether a state that cannot be saved fails the command, so that a test notices.</param>
+    /// <param name="verifyState">Whether a state that cannot be saved fails the command, so that a test notices.</param>
     /// <param name="verifiedState">The serialized state if it was verified, so that a checkpoint can reuse it.</param>
-    private bool TryApply(TopicMessage message, bool verifies, out byte[]? verifiedState)
+    private bool TryApply(TopicMessage message, bool verifyState, out byte[]? verifiedState)
     {
         verifiedState = null;
         object? result;
         Volatile.Write(ref _applyingSinceMs, Environment.TickCount64);
         try
         {
-            var command = _commands.Read(message.Data.Span, options.Json);
+            var command = _dispatcher.Deserialize(message.Data.Span, options.JsonOptions);
             lock (_lock)
             {
                 var state = _state!;
                 _state = null; // Nobody sees it half changed, should the command throw.
-                result = _commands.Apply(state, command);
-                if (verifies)
+                result = _dispatcher.Apply(state, command);
+                if (verifyState)
                 {
-                    verifiedState = _format.EncodeState(state);
+                    verifiedState = _checkpointFormat.EncodeState(state);
                 }
 
-                if (message.Type.StartsWith(KeyedType, StringComparison.Ordinal))
+                if (message.ContentType.StartsWith(KeyedCommandTypePrefix, StringComparison.Ordinal))
                 {
-                    _results.Add(message.Offset, message.Type[KeyedType.Length..], result);
+                    _results.Add(message.Offset, message.ContentType[KeyedCommandTypePrefix.Length..], result);
                 }
 
-                (_state, _next) = (state, message.Next);
-                _shown = Math.Max(_shown, _next.Next);
+                (_state, _cursor) = (state, message.NextCursor);
+                _minReadableOffset = Math.Max(_minReadableOffset, _cursor.Offset);
             }
         }
 #pragma warning disable CA1031 // Whatever a command throws stops this replica, and is told.
         catch (Exception failure)
 #pragma warning restore CA1031
         {
-            StandAt(new StandStill(new TopicPlace(message.Offset, message.Topic), IsBeginning: false, failure));
+            EnterStall(new Stall(new TopicCursor(message.Offset, message.TopicId), IsAtLoad: false, failure));
             return false;
         }
         finally
@@ -487,8 +504,8 @@ internal sealed partial class Replica<TState>(
         }
 
         if (
-            message.Type.StartsWith(Type, StringComparison.Ordinal)
-            && _submitted.TryGetValue(message.Type[Type.Length..], out var applied)
+            message.ContentType.StartsWith(CommandTypePrefix, StringComparison.Ordinal)
+            && _pendingCommands.TryGetValue(message.ContentType[CommandTypePrefix.Length..], out var applied)
         )
         {
             applied.TrySetResult(result);
@@ -497,117 +514,122 @@ internal sealed partial class Replica<TState>(
         return true;
     }
 
-    private void Pass(TopicMessage message)
+    private void SkipMessage(TopicMessage message)
     {
         lock (_lock)
         {
-            _next = message.Next;
+            _cursor = message.NextCursor;
         }
 
-        if (message.Offset == _standsStill?.At.Next)
+        if (message.Offset == _stall?.Cursor.Offset)
         {
-            _standsStill = null;
-            LogGoesOn(options.Log, topic.Name, message.Offset);
+            _stall = null;
+            LogResumed(options.Logger, topic.Name, message.Offset);
         }
     }
 
-    private void StandAt(StandStill still)
+    private void EnterStall(Stall stall)
     {
-        if (_standsStill?.At != still.At)
+        if (_stall?.Cursor != stall.Cursor)
         {
-            LogStandsStill(options.Log, still.Cause, WordsOf(still));
+            LogStalled(options.Logger, stall.Cause, FormatStall(stall));
         }
 
-        _standsStill = still;
-        EndSubmitted(new OrdoUnknownException(WordsOf(still), still.Cause));
-        EndWaiting(Refusal(still));
+        _stall = stall;
+        FailPendingCommands(new OrdoOutcomeUnknownException(FormatStall(stall), stall.Cause));
+        FailWaiters(CreateStallException(stall));
     }
 
     /// <summary>Needs no lock, because only the loop that calls it changes the state.</summary>
-    private byte[] Save(byte[]? verifiedState) =>
+    private byte[] EncodeCheckpoint(byte[]? verifiedState) =>
         verifiedState is null
-            ? _format.Encode(_state!, _results.All)
+            ? _checkpointFormat.Encode(_state!, _results.All)
             : CheckpointFormat<TState>.Combine(verifiedState, _results.All);
 
     /// <summary>Completes when the message at a place is applied.</summary>
-    private Task ReachedAsync(TopicPlace place)
+    private Task WaitUntilAppliedAsync(TopicCursor cursor)
     {
         lock (_lock)
         {
-            if (_state is not null && _next.Next > place.Next && (_next.Topic == place.Topic || place.Topic == 0))
+            if (
+                _state is not null
+                && _cursor.Offset > cursor.Offset
+                && (_cursor.TopicId == cursor.TopicId || cursor.TopicId == 0)
+            )
             {
                 return Task.CompletedTask;
             }
 
-            ObjectDisposedException.ThrowIf(_stop.IsCancellationRequested, this);
-            if (_standsStill is { } still && (still.IsBeginning || still.At.Next <= place.Next))
+            ObjectDisposedException.ThrowIf(_stopSource.IsCancellationRequested, this);
+            if (_stall is { } stall && (stall.IsAtLoad || stall.Cursor.Offset <= cursor.Offset))
             {
-                return Task.FromException(Refusal(still));
+                return Task.FromException(CreateStallException(stall));
             }
 
-            var reached = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-            _waiting.Enqueue(reached, place.Next);
-            return reached.Task;
+            var waiter = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            _offsetWaiters.Enqueue(waiter, cursor.Offset);
+            return waiter.Task;
         }
     }
 
-    private void Tell()
+    private void NotifyWaiters()
     {
         lock (_lock)
         {
-            while (_waiting.TryPeek(out var reached, out var offset) && offset < _next.Next)
+            while (_offsetWaiters.TryPeek(out var waiter, out var offset) && offset < _cursor.Offset)
             {
-                _waiting.Dequeue();
-                reached.TrySetResult();
+                _offsetWaiters.Dequeue();
+                waiter.TrySetResult();
             }
         }
     }
 
-    private void EndSubmitted(OrdoException failure)
+    private void FailPendingCommands(OrdoException failure)
     {
-        foreach (var (_, applied) in _submitted)
+        foreach (var (_, applied) in _pendingCommands)
         {
             applied.TrySetException(failure);
             _ = applied.Task.Exception; // Its caller may still be publishing, and hear of that instead.
         }
     }
 
-    private void EndWaiting(OrdoException failure)
+    private void FailWaiters(OrdoException failure)
     {
         lock (_lock)
         {
-            while (_waiting.TryDequeue(out var reached, out _))
+            while (_offsetWaiters.TryDequeue(out var waiter, out _))
             {
-                reached.TrySetException(failure);
+                waiter.TrySetException(failure);
             }
         }
     }
 
     /// <summary>Repeating is of no use before somebody does something.</summary>
-    private OrdoRefusedException Refusal(StandStill still) => new(OrdoRefusal.Invalid, WordsOf(still), still.Cause);
+    private OrdoRejectedException CreateStallException(Stall stall) =>
+        new(OrdoErrorCode.InvalidRequest, FormatStall(stall), stall.Cause);
 
-    private string WordsOf(StandStill still) =>
-        still.IsBeginning
-            ? $"The replica of {topic.Name} cannot begin at offset {still.At.Next} with this version of {typeof(TState).Name}: {still.Cause.Message}"
-            : $"The replica of {topic.Name} stands still at offset {still.At.Next}: {still.Cause.Message} Run a version that can apply it; or, if no replica has applied it, skip it (ordo topic skip {topic.Name} {still.At.Next}).";
+    private string FormatStall(Stall stall) =>
+        stall.IsAtLoad
+            ? $"The replica of {topic.Name} cannot begin at offset {stall.Cursor.Offset} with this version of {typeof(TState).Name}: {stall.Cause.Message}"
+            : $"The replica of {topic.Name} stands still at offset {stall.Cursor.Offset}: {stall.Cause.Message} Run a version that can apply it; or, if no replica has applied it, skip it (ordo topic skip {topic.Name} {stall.Cursor.Offset}).";
 
     [LoggerMessage(EventId = 11, Level = LogLevel.Warning, Message = "The replica of {Topic} waits: {Reason}")]
-    private static partial void LogWaits(ILogger log, string topic, string reason);
+    private static partial void LogRetrying(ILogger logger, string topic, string reason);
 
     [LoggerMessage(
         EventId = 15,
         Level = LogLevel.Warning,
         Message = "The topic {Topic} was removed, and created again: its replica begins again, with what there is up to offset {Offset}. What it held before is gone."
     )]
-    private static partial void LogBegins(ILogger log, string topic, long offset);
+    private static partial void LogTopicRecreated(ILogger logger, string topic, long offset);
 
-    [LoggerMessage(EventId = 12, Level = LogLevel.Error, Message = "{Words}")]
-    private static partial void LogStandsStill(ILogger log, Exception cause, string words);
+    [LoggerMessage(EventId = 12, Level = LogLevel.Error, Message = "{Description}")]
+    private static partial void LogStalled(ILogger logger, Exception cause, string description);
 
     [LoggerMessage(
         EventId = 13,
         Level = LogLevel.Information,
         Message = "The replica of {Topic} goes on: offset {Offset} is skipped."
     )]
-    private static partial void LogGoesOn(ILogger log, string topic, long offset);
+    private static partial void LogResumed(ILogger logger, string topic, long offset);
 }

@@ -15,7 +15,7 @@ public sealed record ReplicaOptions
     /// <remarks>
     /// All replicas must read each other's JSON: roll out programs that read something new before one that writes it.
     /// </remarks>
-    public JsonSerializerOptions Json { get; init; } =
+    public JsonSerializerOptions JsonOptions { get; init; } =
         new(JsonSerializerDefaults.Web)
         {
             IncludeFields = true,
@@ -25,7 +25,7 @@ public sealed record ReplicaOptions
     /// <summary>
     /// After how many commands, or 8 MiB of them, one replica saves the state for all: 1 to 1 000 000. Default 10 000.
     /// </summary>
-    public int CheckpointEvery { get; init; } = 10_000;
+    public int CheckpointInterval { get; init; } = 10_000;
 
     /// <summary>
     /// For how many of the newest commands with an idempotency key the result is stored, so that a retry can return it.
@@ -41,5 +41,5 @@ public sealed record ReplicaOptions
     public TimeSpan StartTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>Where the replica tells what goes wrong; nowhere by default.</summary>
-    public ILogger Log { get; init; } = NullLogger.Instance;
+    public ILogger Logger { get; init; } = NullLogger.Instance;
 }

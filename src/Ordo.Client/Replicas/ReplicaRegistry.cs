@@ -25,13 +25,13 @@ internal sealed class ReplicaRegistry
     public void Remove(IHealthCheck replica) => _replicas.TryRemove(replica, out _);
 
     /// <summary>Returns the worst of a client's own health and the health of its replicas.</summary>
-    public static async Task<HealthCheckResult> CombineAsync(
+    public static async Task<HealthCheckResult> CombineHealthAsync(
         IOrdoClient? client,
-        HealthCheckResult own,
+        HealthCheckResult clientHealth,
         HealthCheckContext context
     )
     {
-        var worst = own;
+        var worst = clientHealth;
         foreach (var replica in (client as IReplicaOwner)?.Replicas._replicas.Keys ?? [])
         {
             var result = await replica.CheckHealthAsync(context).ConfigureAwait(false);

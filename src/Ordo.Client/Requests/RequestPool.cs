@@ -7,38 +7,38 @@ namespace Ordo.Client.Requests;
 /// </summary>
 internal sealed class RequestPool
 {
-    private const int MaxKept = 4096; // What a client with many callers has under way at once; more go to the collector.
+    private const int MaxRetained = 4096; // What a client with many callers has under way at once; more go to the collector.
 
-    private readonly ConcurrentQueue<PendingNext> _kept = new();
-    private PendingNext? _first;
+    private readonly ConcurrentQueue<PendingRequest> _items = new();
+    private PendingRequest? _fastItem;
     private int _count;
 
-    public PendingNext Rent()
+    public PendingRequest Rent()
     {
-        if (Interlocked.Exchange(ref _first, null) is { } first)
+        if (Interlocked.Exchange(ref _fastItem, null) is { } fastItem)
         {
-            return first;
+            return fastItem;
         }
 
-        if (_kept.TryDequeue(out var request))
+        if (_items.TryDequeue(out var request))
         {
             Interlocked.Decrement(ref _count);
             return request;
         }
 
-        return new PendingNext(this);
+        return new PendingRequest(this);
     }
 
-    public void Return(PendingNext request)
+    public void Return(PendingRequest request)
     {
-        if (Interlocked.CompareExchange(ref _first, request, null) is null)
+        if (Interlocked.CompareExchange(ref _fastItem, request, null) is null)
         {
             return;
         }
 
-        if (Interlocked.Increment(ref _count) <= MaxKept)
+        if (Interlocked.Increment(ref _count) <= MaxRetained)
         {
-            _kept.Enqueue(request);
+            _items.Enqueue(request);
         }
         else
         {

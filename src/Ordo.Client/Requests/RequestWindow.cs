@@ -8,44 +8,45 @@ internal sealed class RequestWindow
     /// <remarks>The cluster keeps no more answers for one session (proto/ordo/v1/sequences.proto).</remarks>
     public const int Size = 1024;
 
-    private readonly PendingNext?[] _requests = new PendingNext?[Size];
+    private readonly PendingRequest?[] _requests = new PendingRequest?[Size];
 
     /// <summary>The lowest number that is awaited; the next one when none is.</summary>
-    public ulong Lowest { get; private set; } = 1;
+    public ulong LowestPendingNumber { get; private set; } = 1;
 
-    public ulong Next { get; private set; } = 1;
+    public ulong NextNumber { get; private set; } = 1;
     public int Count { get; private set; }
-    public bool HasRoom => Next - Lowest < Size;
+    public bool HasCapacity => NextNumber - LowestPendingNumber < Size;
 
     /// <summary>Takes a request in and gives it its number.</summary>
-    public void Add(PendingNext request)
+    public void Add(PendingRequest request)
     {
-        if (!HasRoom)
+        if (!HasCapacity)
         {
             throw new InvalidOperationException("The window is full.");
         }
 
-        request.Number = Next;
-        _requests[Next % Size] = request;
-        Next++;
+        request.RequestNumber = NextNumber;
+        _requests[NextNumber % Size] = request;
+        NextNumber++;
         Count++;
     }
 
     /// <summary>The request of a number; null when it no longer waits, or never did.</summary>
-    public PendingNext? Find(ulong number) => number >= Lowest && number < Next ? _requests[number % Size] : null;
+    public PendingRequest? Find(ulong number) =>
+        number >= LowestPendingNumber && number < NextNumber ? _requests[number % Size] : null;
 
-    public bool Remove(PendingNext request)
+    public bool Remove(PendingRequest request)
     {
-        if (!ReferenceEquals(Find(request.Number), request))
+        if (!ReferenceEquals(Find(request.RequestNumber), request))
         {
             return false;
         }
 
-        _requests[request.Number % Size] = null;
+        _requests[request.RequestNumber % Size] = null;
         Count--;
-        while (Lowest < Next && _requests[Lowest % Size] is null)
+        while (LowestPendingNumber < NextNumber && _requests[LowestPendingNumber % Size] is null)
         {
-            Lowest++;
+            LowestPendingNumber++;
         }
 
         return true;

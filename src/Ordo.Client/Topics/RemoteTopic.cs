@@ -17,47 +17,53 @@ internal sealed class RemoteTopic(OrdoClient client, string name, bool mustExist
 
     public ValueTask<long> PublishAsync(
         ReadOnlyMemory<byte> data,
-        string type = "",
-        string? key = null,
+        string contentType = "",
+        string? idempotencyKey = null,
         CancellationToken cancellationToken = default
     )
     {
-        Limits.CheckMessage(data, type);
-        Limits.CheckKey(key);
-        var request = client.Publish(name, mustExist, Sent(data, type), key, cancellationToken);
+        ClientLimits.CheckMessage(data, contentType);
+        ClientLimits.CheckIdempotencyKey(idempotencyKey);
+        var request = client.EnqueuePayload(
+            name,
+            mustExist,
+            ToProtoMessage(data, contentType),
+            idempotencyKey,
+            cancellationToken
+        );
         return new ValueTask<long>(request, request.Version);
     }
 
     public ValueTask<IdRange> PublishAsync(
         IReadOnlyList<NewMessage> messages,
-        string? key = null,
+        string? idempotencyKey = null,
         CancellationToken cancellationToken = default
     )
     {
-        Limits.CheckMessages(messages);
-        Limits.CheckKey(key);
+        ClientLimits.CheckMessages(messages);
+        ClientLimits.CheckIdempotencyKey(idempotencyKey);
         var publication = new Publication
         {
-            Messages = { messages.Select(static message => Sent(message.Data, message.Type)) },
+            Messages = { messages.Select(static message => ToProtoMessage(message.Data, message.ContentType)) },
         };
-        var request = client.Publish(name, mustExist, publication, key, cancellationToken);
+        var request = client.EnqueuePayload(name, mustExist, publication, idempotencyKey, cancellationToken);
         return new ValueTask<IdRange>(request, request.Version);
     }
 
     public async IAsyncEnumerable<TopicMessage> ReadAsync(
-        TopicPlace from = default,
+        TopicCursor from = default,
         [EnumeratorCancellation] CancellationToken cancellationToken = default
     )
     {
-        Limits.CheckOffset(from.Next, least: 0);
+        ClientLimits.CheckOffset(from.Offset, min: 0);
 
         // A stream that reconnects before its first message must already know which topic the offset belongs to.
-        var found = await GetAsync(cancellationToken: cancellationToken).ConfigureAwait(false);
-        var cursor = from.Topic == 0 ? new TopicPlace(from.Next, found?.Id ?? 0) : from;
-        using var subscription = new Subscription(client, name, cursor, waitsForTopic: !mustExist);
+        var topicInfo = await GetAsync(cancellationToken: cancellationToken).ConfigureAwait(false);
+        var cursor = from.TopicId == 0 ? new TopicCursor(from.Offset, topicInfo?.Id ?? 0) : from;
+        using var subscription = new TopicSubscription(client, name, cursor, waitForTopic: !mustExist);
         while (true)
         {
-            var frame = await subscription.NextAsync(cancellationToken).ConfigureAwait(false);
+            var frame = await subscription.ReadFrameAsync(cancellationToken).ConfigureAwait(false);
             foreach (var message in frame.Messages)
             {
                 yield return new TopicMessage(
@@ -68,31 +74,33 @@ internal sealed class RemoteTopic(OrdoClient client, string name, bool mustExist
                     frame.TopicId
                 )
                 {
-                    Skipped = message.Skipped,
+                    IsSkipped = message.Skipped,
                 };
             }
         }
     }
 
-    public Task<TopicInfo> CreateAsync(TopicLimits? limits = null, CancellationToken cancellationToken = default) =>
-        SetAsync(limits ?? new TopicLimits(), change: false, cancellationToken);
+    public Task<TopicInfo> CreateAsync(
+        TopicRetention? retention = null,
+        CancellationToken cancellationToken = default
+    ) => CreateOrUpdateAsync(retention ?? new TopicRetention(), isUpdate: false, cancellationToken);
 
-    public Task<TopicInfo> SetLimitsAsync(TopicLimits limits, CancellationToken cancellationToken = default) =>
-        SetAsync(limits, change: true, cancellationToken);
+    public Task<TopicInfo> SetRetentionAsync(TopicRetention retention, CancellationToken cancellationToken = default) =>
+        CreateOrUpdateAsync(retention, isUpdate: true, cancellationToken);
 
     public async Task<TopicInfo?> GetAsync(
-        ReadLevel read = ReadLevel.Linearizable,
+        ReadLevel readLevel = ReadLevel.Linearizable,
         CancellationToken cancellationToken = default
     )
     {
         var reply = await client
-            .Calls.FindAsync(
+            .Invoker.ReadOrDefaultAsync(
                 static (member, request, options) => member.Topics.GetAsync(request, options),
-                new GetTopicRequest { Name = name, Level = (Protocol.V1.ReadLevel)read },
+                new GetTopicRequest { Name = name, Level = (Protocol.V1.ReadLevel)readLevel },
                 cancellationToken
             )
             .ConfigureAwait(false);
-        return reply is null ? null : Answers.InfoOf(reply);
+        return reply is null ? null : ProtocolMapper.ToTopicInfo(reply);
     }
 
     public async Task<bool> RemoveAsync(CancellationToken cancellationToken = default)
@@ -100,7 +108,7 @@ internal sealed class RemoteTopic(OrdoClient client, string name, bool mustExist
         try
         {
             await client
-                .Writes.DoAsync(
+                .Writer.WriteAsync(
                     static (member, request, options) => member.Topics.RemoveAsync(request, options),
                     new RemoveRequest { Name = name },
                     static (request, session) => request.Session = session,
@@ -109,30 +117,30 @@ internal sealed class RemoteTopic(OrdoClient client, string name, bool mustExist
                 .ConfigureAwait(false);
             return true;
         }
-        catch (OrdoRefusedException refused) when (refused.Refusal == OrdoRefusal.UnknownTopic)
+        catch (OrdoRejectedException rejection) when (rejection.ErrorCode == OrdoErrorCode.TopicNotFound)
         {
             return false;
         }
     }
 
-    public Task MoveReaderAsync(
-        string reader,
-        TopicPlace next,
-        bool back = false,
+    public Task SetConsumerOffsetAsync(
+        string consumer,
+        TopicCursor cursor,
+        bool allowRewind = false,
         CancellationToken cancellationToken = default
     )
     {
-        Limits.CheckName(reader, "reader");
-        Limits.CheckOffset(next.Next, least: 0);
-        return client.Writes.DoAsync(
+        ClientLimits.CheckName(consumer, "reader");
+        ClientLimits.CheckOffset(cursor.Offset, min: 0);
+        return client.Writer.WriteAsync(
             static (member, request, options) => member.Topics.MoveReaderAsync(request, options),
             new MoveReaderRequest
             {
                 Topic = name,
-                Reader = reader,
-                Next = next.Next,
-                TopicId = next.Topic,
-                Back = back,
+                Reader = consumer,
+                Next = cursor.Offset,
+                TopicId = cursor.TopicId,
+                Back = allowRewind,
             },
             static (request, session) => request.Session = session,
             cancellationToken
@@ -141,8 +149,8 @@ internal sealed class RemoteTopic(OrdoClient client, string name, bool mustExist
 
     public Task SkipAsync(long offset, ulong topicId, CancellationToken cancellationToken = default)
     {
-        Limits.CheckOffset(offset, least: 1);
-        return client.Writes.DoAsync(
+        ClientLimits.CheckOffset(offset, min: 1);
+        return client.Writer.WriteAsync(
             static (member, request, options) => member.Topics.SkipAsync(request, options),
             new SkipRequest
             {
@@ -155,23 +163,23 @@ internal sealed class RemoteTopic(OrdoClient client, string name, bool mustExist
         );
     }
 
-    public async Task CheckpointAsync(TopicCheckpoint checkpoint, CancellationToken cancellationToken = default)
+    public async Task SaveCheckpointAsync(TopicCheckpoint checkpoint, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(checkpoint);
         var (offset, state, topicId) = checkpoint;
-        Limits.CheckOffset(offset, least: 1);
-        Limits.CheckState(state);
-        var upload = (ulong)Random.Shared.NextInt64();
-        var part = 0u;
-        for (var at = 0; at < state.Length || part == 0; at += Limits.PartBytes)
+        ClientLimits.CheckOffset(offset, min: 1);
+        ClientLimits.CheckCheckpointSize(state);
+        var uploadId = (ulong)Random.Shared.NextInt64();
+        var partIndex = 0u;
+        for (var position = 0; position < state.Length || partIndex == 0; position += ClientLimits.CheckpointPartBytes)
         {
-            var bytes = state.Span[at..Math.Min(state.Length, at + Limits.PartBytes)];
-            await SaveAsync(
+            var bytes = state.Span[position..Math.Min(state.Length, position + ClientLimits.CheckpointPartBytes)];
+            await SaveCheckpointPartAsync(
                     new SaveCheckpointRequest
                     {
                         Topic = name,
-                        Upload = upload,
-                        Part = part++,
+                        Upload = uploadId,
+                        Part = partIndex++,
                         Data = ByteString.CopyFrom(bytes),
                     },
                     cancellationToken
@@ -179,12 +187,12 @@ internal sealed class RemoteTopic(OrdoClient client, string name, bool mustExist
                 .ConfigureAwait(false);
         }
 
-        await SaveAsync(
+        await SaveCheckpointPartAsync(
                 new SaveCheckpointRequest
                 {
                     Topic = name,
-                    Upload = upload,
-                    Part = part,
+                    Upload = uploadId,
+                    Part = partIndex,
                     Offset = offset,
                     TopicId = topicId,
                 },
@@ -198,7 +206,7 @@ internal sealed class RemoteTopic(OrdoClient client, string name, bool mustExist
         var state = new ArrayBufferWriter<byte>();
         var request = new LoadCheckpointRequest { Topic = name };
         ulong? topicId = null;
-        while (await LoadAsync(request, cancellationToken).ConfigureAwait(false) is { } part)
+        while (await LoadCheckpointPartAsync(request, cancellationToken).ConfigureAwait(false) is { } part)
         {
             topicId ??= part.TopicId;
             if (part.TopicId != topicId)
@@ -219,39 +227,49 @@ internal sealed class RemoteTopic(OrdoClient client, string name, bool mustExist
     }
 
     /// <summary>A copy, since a request may be under way when its caller has gone on.</summary>
-    private static Protocol.V1.NewMessage Sent(ReadOnlyMemory<byte> data, string type) =>
-        new() { Data = ByteString.CopyFrom(data.Span), Type = type };
+    private static Protocol.V1.NewMessage ToProtoMessage(ReadOnlyMemory<byte> data, string contentType) =>
+        new() { Data = ByteString.CopyFrom(data.Span), Type = contentType };
 
-    private Task<CheckpointPart?> LoadAsync(LoadCheckpointRequest request, CancellationToken cancellation) =>
-        client.Calls.FindAsync(
+    private Task<CheckpointPart?> LoadCheckpointPartAsync(
+        LoadCheckpointRequest request,
+        CancellationToken cancellationToken
+    ) =>
+        client.Invoker.ReadOrDefaultAsync(
             static (member, request, options) => member.Topics.LoadCheckpointAsync(request, options),
             request,
-            cancellation
+            cancellationToken
         );
 
-    private Task<SaveCheckpointReply> SaveAsync(SaveCheckpointRequest request, CancellationToken cancellation) =>
-        client.Writes.DoAsync(
+    private Task<SaveCheckpointReply> SaveCheckpointPartAsync(
+        SaveCheckpointRequest request,
+        CancellationToken cancellationToken
+    ) =>
+        client.Writer.WriteAsync(
             static (member, request, options) => member.Topics.SaveCheckpointAsync(request, options),
             request,
             static (request, session) => request.Session = session,
-            cancellation
+            cancellationToken
         );
 
-    private async Task<TopicInfo> SetAsync(TopicLimits limits, bool change, CancellationToken cancellation)
+    private async Task<TopicInfo> CreateOrUpdateAsync(
+        TopicRetention retention,
+        bool isUpdate,
+        CancellationToken cancellationToken
+    )
     {
         var request = new SetTopicRequest
         {
             Name = name,
-            Limits = Answers.LimitsOf(limits),
-            Change = change,
+            Limits = ProtocolMapper.ToProtoRetention(retention),
+            Change = isUpdate,
         };
-        return Answers.InfoOf(
+        return ProtocolMapper.ToTopicInfo(
             await client
-                .Writes.DoAsync(
+                .Writer.WriteAsync(
                     static (member, request, options) => member.Topics.SetAsync(request, options),
                     request,
                     static (request, session) => request.Session = session,
-                    cancellation
+                    cancellationToken
                 )
                 .ConfigureAwait(false)
         );

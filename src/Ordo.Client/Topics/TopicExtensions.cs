@@ -6,22 +6,25 @@ namespace Ordo.Client;
 /// <summary>Shorter ways to publish and to read.</summary>
 public static class TopicExtensions
 {
-    /// <summary>Saves a state that covers all messages up to and including <paramref name="last"/>.</summary>
+    /// <summary>Saves a state that covers all messages up to and including <paramref name="lastMessage"/>.</summary>
     /// <param name="topic">The topic that the message was read from.</param>
-    /// <param name="last">The last message that was applied to the state.</param>
+    /// <param name="lastMessage">The last message that was applied to the state.</param>
     /// <param name="state">The state, of at most 64 MiB.</param>
     /// <param name="cancellationToken">Ends the wait. The checkpoint may still be saved.</param>
-    /// <inheritdoc cref="ITopic.CheckpointAsync" path="/exception"/>
-    public static Task CheckpointAsync(
+    /// <inheritdoc cref="ITopic.SaveCheckpointAsync" path="/exception"/>
+    public static Task SaveCheckpointAsync(
         this ITopic topic,
-        TopicMessage last,
+        TopicMessage lastMessage,
         ReadOnlyMemory<byte> state,
         CancellationToken cancellationToken = default
     )
     {
         ArgumentNullException.ThrowIfNull(topic);
-        ArgumentNullException.ThrowIfNull(last);
-        return topic.CheckpointAsync(new TopicCheckpoint(last.Offset, state, last.Topic), cancellationToken);
+        ArgumentNullException.ThrowIfNull(lastMessage);
+        return topic.SaveCheckpointAsync(
+            new TopicCheckpoint(lastMessage.Offset, state, lastMessage.TopicId),
+            cancellationToken
+        );
     }
 
     /// <summary>Makes replicas skip the message at an offset, in whichever topic has the name now.</summary>
@@ -36,20 +39,20 @@ public static class TopicExtensions
     }
 
     /// <summary>How often the place of a reader is kept while messages come all the time.</summary>
-    private static readonly TimeSpan ConfirmInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan CursorCommitInterval = TimeSpan.FromSeconds(1);
 
     /// <summary>Publishes one text (<c>text/plain</c>, UTF-8) and gives its offset.</summary>
     /// <inheritdoc cref="ITopic.PublishAsync(ReadOnlyMemory{byte}, string, string?, CancellationToken)" path="/exception"/>
     public static ValueTask<long> PublishAsync(
         this ITopic topic,
         string text,
-        string? key = null,
+        string? idempotencyKey = null,
         CancellationToken cancellationToken = default
     ) =>
         (topic ?? throw new ArgumentNullException(nameof(topic))).PublishAsync(
             Encoding.UTF8.GetBytes(text),
             "text/plain",
-            key,
+            idempotencyKey,
             cancellationToken
         );
 
@@ -61,53 +64,58 @@ public static class TopicExtensions
     /// the last messages may come once more; a reader that is new begins with the first message that is kept.
     /// </remarks>
     /// <param name="topic">The topic.</param>
-    /// <param name="as">The name, as a topic's.</param>
+    /// <param name="consumer">The name, as a topic's.</param>
     /// <param name="cancellationToken">Ends the reading.</param>
     /// <inheritdoc cref="ITopic.ReadAsync" path="/exception"/>
     public static async IAsyncEnumerable<TopicMessage> ReadAsync(
         this ITopic topic,
-        string @as,
+        string consumer,
         [EnumeratorCancellation] CancellationToken cancellationToken = default
     )
     {
         ArgumentNullException.ThrowIfNull(topic);
-        Limits.CheckName(@as, "reader");
-        var found = await topic.GetAsync(cancellationToken: cancellationToken).ConfigureAwait(false);
-        var kept = new TopicPlace(found?.Readers.GetValueOrDefault(@as) ?? 0, found?.Id ?? 0);
-        var done = kept;
-        using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        var messages = topic.ReadAsync(kept, end.Token).GetAsyncEnumerator(end.Token);
-        var next = Task.FromResult(true);
+        ClientLimits.CheckName(consumer, "reader");
+        var topicInfo = await topic.GetAsync(cancellationToken: cancellationToken).ConfigureAwait(false);
+        var committed = new TopicCursor(
+            topicInfo?.ConsumerOffsets.GetValueOrDefault(consumer) ?? 0,
+            topicInfo?.Id ?? 0
+        );
+        var processed = committed;
+        using var stopSource = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        var messages = topic.ReadAsync(committed, stopSource.Token).GetAsyncEnumerator(stopSource.Token);
+        var moveNext = Task.FromResult(true);
         try
         {
-            var keptAt = Environment.TickCount64;
+            var committedAt = Environment.TickCount64;
             while (true)
             {
-                next = messages.MoveNextAsync().AsTask();
-                if (done != kept && await IsLateAsync(next, keptAt).ConfigureAwait(false))
+                moveNext = messages.MoveNextAsync().AsTask();
+                if (processed != committed && await WaitForCommitDueAsync(moveNext, committedAt).ConfigureAwait(false))
                 {
-                    keptAt = Environment.TickCount64;
-                    kept = await TryKeepAsync(topic, @as, done).ConfigureAwait(false) ? done : kept;
+                    committedAt = Environment.TickCount64;
+                    committed = await TryCommitCursorAsync(topic, consumer, processed).ConfigureAwait(false)
+                        ? processed
+                        : committed;
                 }
 
-                if (!await next.ConfigureAwait(false))
+                if (!await moveNext.ConfigureAwait(false))
                 {
                     yield break;
                 }
 
                 yield return messages.Current;
-                done = messages.Current.Next;
+                processed = messages.Current.NextCursor;
             }
         }
         finally
         {
-            if (done != kept)
+            if (processed != committed)
             {
-                await TryKeepAsync(topic, @as, done).ConfigureAwait(false);
+                await TryCommitCursorAsync(topic, consumer, processed).ConfigureAwait(false);
             }
 
-            await end.CancelAsync().ConfigureAwait(false);
-            await ((Task)next).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // Nothing may be under way when the reading is closed.
+            await stopSource.CancelAsync().ConfigureAwait(false);
+            await ((Task)moveNext).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // Nothing may be under way when the reading is closed.
             await messages.DisposeAsync().ConfigureAwait(false);
         }
     }
@@ -115,11 +123,13 @@ public static class TopicExtensions
     /// <summary>
     /// Keeps the place of a reader. That it cannot be kept now ends no reading: the next one will be.
     /// </summary>
-    private static async Task<bool> TryKeepAsync(ITopic topic, string reader, TopicPlace place)
+    private static async Task<bool> TryCommitCursorAsync(ITopic topic, string consumer, TopicCursor cursor)
     {
         try
         {
-            await topic.MoveReaderAsync(reader, place, cancellationToken: CancellationToken.None).ConfigureAwait(false);
+            await topic
+                .SetConsumerOffsetAsync(consumer, cursor, cancellationToken: CancellationToken.None)
+                .ConfigureAwait(false);
             return true;
         }
         catch (Exception failure) when (failure is OrdoException or ObjectDisposedException)
@@ -129,14 +139,14 @@ public static class TopicExtensions
     }
 
     /// <summary>Waits for the next message, but not longer than the place may stay unkept.</summary>
-    private static async Task<bool> IsLateAsync(Task next, long keptAt)
+    private static async Task<bool> WaitForCommitDueAsync(Task moveNext, long committedAt)
     {
-        var left = ConfirmInterval - TimeSpan.FromMilliseconds(Environment.TickCount64 - keptAt);
-        if (left > TimeSpan.Zero && !next.IsCompleted)
+        var remaining = CursorCommitInterval - TimeSpan.FromMilliseconds(Environment.TickCount64 - committedAt);
+        if (remaining > TimeSpan.Zero && !moveNext.IsCompleted)
         {
-            await Task.WhenAny(next, Task.Delay(left)).ConfigureAwait(false);
+            await Task.WhenAny(moveNext, Task.Delay(remaining)).ConfigureAwait(false);
         }
 
-        return !next.IsCompleted || left <= TimeSpan.Zero;
+        return !moveNext.IsCompleted || remaining <= TimeSpan.Zero;
     }
 }

@@ -25,13 +25,13 @@ public sealed record HostAndPort(string Host, int Port)
         string host,
         string port,
         [NotNullWhen(true)] out HostAndPort? address,
-        [NotNullWhen(false)] out string? problem
+        [NotNullWhen(false)] out string? error
     )
     {
         address = null;
         if (host.Length is 0 or > MaxHostLength || Uri.CheckHostName(host) == UriHostNameType.Unknown)
         {
-            problem = $"The host must be a name or an IP address of 1 to {MaxHostLength} characters.";
+            error = $"The host must be a name or an IP address of 1 to {MaxHostLength} characters.";
             return false;
         }
 
@@ -40,15 +40,15 @@ public sealed record HostAndPort(string Host, int Port)
             || number is < 1 or > MaxPort
         )
         {
-            problem = $"The port must be a number from 1 to {MaxPort}.";
+            error = $"The port must be a number from 1 to {MaxPort}.";
             return false;
         }
 
         address = new HostAndPort(host.TrimStart('[').TrimEnd(']'), number);
-        problem = Uri.TryCreate($"http://{address}", UriKind.Absolute, out _)
+        error = Uri.TryCreate($"http://{address}", UriKind.Absolute, out _)
             ? null
             : "Host and port are none of a server.";
-        return problem is null;
+        return error is null;
     }
 
     public override string ToString() =>

@@ -6,27 +6,27 @@ namespace Ordo.CommandLine;
 /// </remarks>
 public static class ProgramName
 {
-    private const string Fallback = "ordo";
+    private const string DefaultName = "ordo";
 
-    public static string Typed { get; } = Read();
+    public static string AsInvoked { get; } = ReadInvokedName();
 
     /// <summary>As it can be typed in any directory; null when what was typed was no path.</summary>
     public static string? FullPath { get; } =
-        Typed.Contains('/', StringComparison.Ordinal) ? Path.GetFullPath(Typed) : null;
+        AsInvoked.Contains('/', StringComparison.Ordinal) ? Path.GetFullPath(AsInvoked) : null;
 
-    private static string Read()
+    private static string ReadInvokedName()
     {
         try
         {
-            var words = File.ReadAllText("/proc/self/cmdline");
-            var typed = words[..Math.Max(0, words.IndexOf('\0', StringComparison.Ordinal))];
+            var commandLine = File.ReadAllText("/proc/self/cmdline");
+            var invokedName = commandLine[..Math.Max(0, commandLine.IndexOf('\0', StringComparison.Ordinal))];
 
             // Started as `dotnet ordo.dll`, the first word is not this program.
-            return typed.Length == 0 || Path.GetFileName(typed) == "dotnet" ? Fallback : typed;
+            return invokedName.Length == 0 || Path.GetFileName(invokedName) == "dotnet" ? DefaultName : invokedName;
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            return Fallback; // No such file outside Linux.
+            return DefaultName; // No such file outside Linux.
         }
     }
 }

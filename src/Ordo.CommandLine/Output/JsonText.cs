@@ -15,19 +15,19 @@ public static class JsonText
     };
 
     /// <summary>A result as one line, its names in camelCase.</summary>
-    public static string Of<T>(T result) => JsonSerializer.Serialize(result, Options);
+    public static string Serialize<T>(T result) => JsonSerializer.Serialize(result, Options);
 
-    public static string Text(this JsonElement element, string property) =>
+    public static string GetDisplayText(this JsonElement element, string property) =>
         element.ValueKind == JsonValueKind.Object
         && element.TryGetProperty(property, out var value)
         && value.ValueKind != JsonValueKind.Null
             ? value.ToString()
             : "-";
 
-    public static IEnumerable<JsonElement> List(this JsonElement element, string property) =>
+    public static IEnumerable<JsonElement> GetArrayItems(this JsonElement element, string property) =>
         element.ValueKind == JsonValueKind.Object
-        && element.TryGetProperty(property, out var list)
-        && list.ValueKind == JsonValueKind.Array
-            ? list.EnumerateArray()
+        && element.TryGetProperty(property, out var array)
+        && array.ValueKind == JsonValueKind.Array
+            ? array.EnumerateArray()
             : [];
 }

@@ -6,17 +6,17 @@ namespace Ordo.CommandLine;
 public sealed record LinePrinterOptions
 {
     /// <summary>How many lines may wait. The default is some hundred KB.</summary>
-    public int MaxWaiting { get; init; } = 4096;
+    public int MaxQueuedLines { get; init; } = 4096;
 
     /// <summary>
     /// Whether lines that find no room are left out themselves; otherwise they push the oldest ones out.
     /// </summary>
-    public bool KeepsOldest { get; init; }
+    public bool DropNewest { get; init; }
 
     /// <summary>
     /// Makes the line that tells, once the reader takes lines again, how many were left out; null tells nothing.
     /// </summary>
-    public Func<long, string>? Lost { get; init; }
+    public Func<long, string>? FormatDropNotice { get; init; }
 
     /// <summary>How long the last lines may take in the end.</summary>
     public TimeSpan CloseTimeout { get; init; } = TimeSpan.FromSeconds(1);
@@ -30,8 +30,8 @@ public sealed class LinePrinter : IAsyncDisposable
     private readonly Channel<string> _lines;
     private readonly TextWriter _output;
     private readonly LinePrinterOptions _options;
-    private readonly Task _running;
-    private long _lost;
+    private readonly Task _writeLoop;
+    private long _droppedCount;
 
     public LinePrinter(TextWriter output)
         : this(output, new LinePrinterOptions()) { }
@@ -39,12 +39,12 @@ public sealed class LinePrinter : IAsyncDisposable
     public LinePrinter(TextWriter output, LinePrinterOptions options)
     {
         (_output, _options) = (output, options);
-        var mode = options.KeepsOldest ? BoundedChannelFullMode.DropWrite : BoundedChannelFullMode.DropOldest;
+        var mode = options.DropNewest ? BoundedChannelFullMode.DropWrite : BoundedChannelFullMode.DropOldest;
         _lines = Channel.CreateBounded<string>(
-            new BoundedChannelOptions(options.MaxWaiting) { SingleReader = true, FullMode = mode },
-            _ => Interlocked.Increment(ref _lost)
+            new BoundedChannelOptions(options.MaxQueuedLines) { SingleReader = true, FullMode = mode },
+            _ => Interlocked.Increment(ref _droppedCount)
         );
-        _running = Task.Run(RunAsync);
+        _writeLoop = Task.Run(RunAsync);
     }
 
     public void Print(string line) => _lines.Writer.TryWrite(line);
@@ -52,7 +52,7 @@ public sealed class LinePrinter : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         _lines.Writer.TryComplete();
-        await Task.WhenAny(_running, Task.Delay(_options.CloseTimeout));
+        await Task.WhenAny(_writeLoop, Task.Delay(_options.CloseTimeout));
     }
 
     private async Task RunAsync()
@@ -61,7 +61,7 @@ public sealed class LinePrinter : IAsyncDisposable
         {
             try
             {
-                WriteWhatWaits();
+                WriteQueuedLines();
             }
             catch (IOException)
             {
@@ -70,14 +70,17 @@ public sealed class LinePrinter : IAsyncDisposable
         }
     }
 
-    private void WriteWhatWaits()
+    private void WriteQueuedLines()
     {
         while (_lines.Reader.TryRead(out var line))
         {
             _output.WriteLine(line);
-            if (_options.Lost is { } tell && Interlocked.Exchange(ref _lost, 0) is > 0 and var lost)
+            if (
+                _options.FormatDropNotice is { } formatNotice
+                && Interlocked.Exchange(ref _droppedCount, 0) is > 0 and var droppedCount
+            )
             {
-                _output.WriteLine(tell(lost));
+                _output.WriteLine(formatNotice(droppedCount));
             }
         }
 

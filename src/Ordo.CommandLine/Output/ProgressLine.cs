@@ -5,15 +5,15 @@ namespace Ordo.CommandLine;
 /// </summary>
 public sealed class ProgressLine : IDisposable
 {
-    private const string ToLineStart = "\r\e[K";
+    private const string ClearLineSequence = "\r\e[K";
 
-    private readonly bool _isShown = !Console.IsErrorRedirected;
+    private readonly bool _isEnabled = !Console.IsErrorRedirected;
 
-    public void Show(string what)
+    public void Show(string text)
     {
-        if (_isShown)
+        if (_isEnabled)
         {
-            Console.Error.Write($"{ToLineStart}{what}");
+            Console.Error.Write($"{ClearLineSequence}{text}");
         }
     }
 

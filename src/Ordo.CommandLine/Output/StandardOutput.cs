@@ -21,15 +21,16 @@ public static class StandardOutput
     {
         if (!OperatingSystem.IsWindows())
         {
-            Console.SetOut(Writer(autoFlush: true));
+            Console.SetOut(CreateWriter(autoFlush: true));
         }
     }
 
     /// <summary>A writer for much text; whoever opens it flushes it.</summary>
-    public static TextWriter OpenBuffered() => OperatingSystem.IsWindows() ? Console.Out : Writer(autoFlush: false);
+    public static TextWriter OpenBuffered() =>
+        OperatingSystem.IsWindows() ? Console.Out : CreateWriter(autoFlush: false);
 
-    private static StreamWriter Writer(bool autoFlush) =>
-        new(new OutputStream(), new UTF8Encoding(encoderShouldEmitUTF8Identifier: false), BufferChars)
+    private static StreamWriter CreateWriter(bool autoFlush) =>
+        new(new StandardOutputStream(), new UTF8Encoding(encoderShouldEmitUTF8Identifier: false), BufferChars)
         {
             AutoFlush = autoFlush,
         };
@@ -39,9 +40,9 @@ public static class StandardOutput
 /// <remarks>
 /// A <see cref="FileStream"/> keeps a place of its own: two verbs that share a file would write over each other.
 /// </remarks>
-internal sealed partial class OutputStream : Stream
+internal sealed partial class StandardOutputStream : Stream
 {
-    private const int Descriptor = 1;
+    private const int FileDescriptor = 1;
     private const int InterruptedError = 4;
     private const int BrokenPipeError = 32;
 
@@ -61,10 +62,10 @@ internal sealed partial class OutputStream : Stream
     {
         while (!buffer.IsEmpty)
         {
-            var written = WriteSome(Descriptor, buffer, (nuint)buffer.Length);
+            var written = NativeWrite(FileDescriptor, buffer, (nuint)buffer.Length);
             if (written < 0)
             {
-                PassOver(Marshal.GetLastPInvokeError());
+                ThrowIfNotRetryable(Marshal.GetLastPInvokeError());
             }
             else
             {
@@ -87,7 +88,7 @@ internal sealed partial class OutputStream : Stream
     public override void SetLength(long value) => throw new NotSupportedException();
 
     /// <summary>Returns when the write is to be tried again, and throws when it never can be.</summary>
-    private static void PassOver(int error)
+    private static void ThrowIfNotRetryable(int error)
     {
         var wouldBlock = OperatingSystem.IsLinux() ? 11 : 35;
         if (error == wouldBlock)
@@ -103,5 +104,5 @@ internal sealed partial class OutputStream : Stream
     }
 
     [LibraryImport("libc", EntryPoint = "write", SetLastError = true)]
-    private static partial nint WriteSome(int descriptor, ReadOnlySpan<byte> buffer, nuint length);
+    private static partial nint NativeWrite(int descriptor, ReadOnlySpan<byte> buffer, nuint length);
 }

@@ -7,7 +7,7 @@ public sealed class TextTable(params string[] columns)
 {
     private readonly List<string[]> _rows = [];
 
-    public void Add(params string[] row) => _rows.Add(row);
+    public void AddRow(params string[] row) => _rows.Add(row);
 
     public void Write()
     {

@@ -4,62 +4,69 @@ using System.Diagnostics;
 namespace Ordo.CommandLine;
 
 /// <summary>How a process ended.</summary>
-/// <param name="LastError">Its last line on standard error, where that was kept.</param>
-public sealed record ChildEnd(int ExitCode, string? LastError)
+/// <param name="LastErrorLine">Its last line on standard error, where that was kept.</param>
+public sealed record ChildExit(int ExitCode, string? LastErrorLine)
 {
-    private const int FirstSignalCode = 128; // Exit codes above it stand for the signal that ended the process.
+    private const int SignalExitCodeBase = 128; // Exit codes above it stand for the signal that ended the process.
 
     /// <summary>The signal that ended it, if one did.</summary>
-    public int? Signal => ExitCode > FirstSignalCode ? ExitCode - FirstSignalCode : null;
+    public int? Signal => ExitCode > SignalExitCodeBase ? ExitCode - SignalExitCodeBase : null;
 
     /// <summary>Whether it has told the reason itself, in a line on standard error.</summary>
-    public bool HasToldWhy => ExitCode is CommandException.Failed or CommandException.Usage;
+    public bool HasReportedError => ExitCode is CommandException.FailureExitCode or CommandException.UsageExitCode;
 
     public override string ToString() => Signal is { } signal ? $"killed by signal {signal}" : $"exit code {ExitCode}";
 }
 
 /// <summary>
-/// This program once more, in a process of its own, which ends when this one does (<see cref="ParentPipe"/>).
+/// This program once more, in a process of its own, which ends when this one does (<see cref="ParentWatcher"/>).
 /// </summary>
 public sealed class ChildProcess : IDisposable
 {
     /// <summary>How long it may take to end; one that the system has stopped never would.</summary>
-    private static readonly TimeSpan StopLimit = TimeSpan.FromSeconds(4);
+    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(4);
 
     private readonly Process _process;
-    private readonly Action<string>? _print;
-    private readonly TaskCompletionSource<string> _firstLine = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private volatile string? _lastError;
+    private readonly Action<string>? _onOutput;
+    private readonly TaskCompletionSource<string> _firstOutputLine = new(
+        TaskCreationOptions.RunContinuationsAsynchronously
+    );
+    private volatile string? _lastErrorLine;
 
-    private ChildProcess(Process process, IReadOnlyList<string> words, Action<string>? print, bool isQuiet)
+    private ChildProcess(
+        Process process,
+        IReadOnlyList<string> arguments,
+        Action<string>? onOutput,
+        bool captureStandardError
+    )
     {
-        (_process, Words, _print) = (process, words, print);
-        process.OutputDataReceived += (_, line) => Take(line.Data);
+        (_process, Arguments, _onOutput) = (process, arguments, onOutput);
+        process.OutputDataReceived += (_, line) => OnOutputLine(line.Data);
         process.BeginOutputReadLine();
-        if (isQuiet)
+        if (captureStandardError)
         {
-            process.ErrorDataReceived += (_, line) => _lastError = line.Data ?? _lastError;
+            process.ErrorDataReceived += (_, line) => _lastErrorLine = line.Data ?? _lastErrorLine;
             process.BeginErrorReadLine();
         }
 
         Id = process.Id;
-        Ended = WaitAsync();
+        Exited = WaitForExitAsync();
     }
 
     /// <summary>What this program was started with.</summary>
-    public IReadOnlyList<string> Words { get; }
+    public IReadOnlyList<string> Arguments { get; }
 
     public int Id { get; }
 
     /// <summary>Completes when it has ended and all was read that it printed.</summary>
-    public Task<ChildEnd> Ended { get; }
+    public Task<ChildExit> Exited { get; }
 
     /// <summary>The first line of its output, by which many a verb says that it is there.</summary>
     /// <exception cref="ChildFailedException">It ended before.</exception>
-    public Task<string> FirstLine => _firstLine.Task;
+    public Task<string> FirstOutputLine => _firstOutputLine.Task;
 
     /// <summary>What runs this program, before the words that it is given.</summary>
-    public static IReadOnlyList<string> Program
+    public static IReadOnlyList<string> LaunchCommand
     {
         get
         {
@@ -71,59 +78,63 @@ public sealed class ChildProcess : IDisposable
     }
 
     /// <summary>Starts this program once more.</summary>
-    /// <param name="words">
-    /// The verb and what follows it; the verb must take <see cref="ParentPipe.CreateOption"/>.
+    /// <param name="arguments">
+    /// The verb and what follows it; the verb must take <see cref="ParentWatcher.CreateOption"/>.
     /// </param>
-    /// <param name="print">Gets the lines of its output, one by one.</param>
-    /// <param name="isQuiet">Whether its standard error is not shown; the last line is kept.</param>
-    /// <param name="prepare">Changes its environment.</param>
+    /// <param name="onOutput">Gets the lines of its output, one by one.</param>
+    /// <param name="captureStandardError">Whether its standard error is not shown; the last line is kept.</param>
+    /// <param name="configureEnvironment">Changes its environment.</param>
     /// <exception cref="CommandException">The system starts no process.</exception>
     public static ChildProcess Start(
-        IReadOnlyList<string> words,
-        Action<string>? print = null,
-        bool isQuiet = false,
-        Action<IDictionary<string, string?>>? prepare = null
+        IReadOnlyList<string> arguments,
+        Action<string>? onOutput = null,
+        bool captureStandardError = false,
+        Action<IDictionary<string, string?>>? configureEnvironment = null
     )
     {
-        var program = Program;
-        var start = new ProcessStartInfo(program[0], [.. program.Skip(1), .. words, ParentPipe.Word])
+        var program = LaunchCommand;
+        var startInfo = new ProcessStartInfo(
+            program[0],
+            [.. program.Skip(1), .. arguments, ParentWatcher.ChildArgument]
+        )
         {
             UseShellExecute = false,
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
-            RedirectStandardError = isQuiet,
+            RedirectStandardError = captureStandardError,
         };
-        prepare?.Invoke(start.Environment);
+        configureEnvironment?.Invoke(startInfo.Environment);
         try
         {
             return new ChildProcess(
-                Process.Start(start) ?? throw new UnreachableException("A new process was asked for."),
-                words,
-                print,
-                isQuiet
+                Process.Start(startInfo) ?? throw new UnreachableException("A new process was asked for."),
+                arguments,
+                onOutput,
+                captureStandardError
             );
         }
         catch (Win32Exception failure)
         {
             throw new CommandException(
-                $"the system starts no process for '{string.Join(' ', words)}': {failure.Message}."
+                $"the system starts no process for '{string.Join(' ', arguments)}': {failure.Message}."
             );
         }
     }
 
     /// <summary>The line that starts this program with some words, as it is typed in a shell.</summary>
-    public static string LineOf(IEnumerable<string> words) => Line([ProgramName.Typed, .. words]);
+    public static string FormatOrdoCommandLine(IEnumerable<string> arguments) =>
+        FormatCommandLine([ProgramName.AsInvoked, .. arguments]);
 
     /// <summary>Words as they are typed in a shell.</summary>
-    public static string Line(IEnumerable<string> words) =>
+    public static string FormatCommandLine(IEnumerable<string> arguments) =>
         string.Join(
             ' ',
-            words.Select(word =>
-                word.All(letter =>
-                    char.IsAsciiLetterOrDigit(letter) || "-_./:=+,".Contains(letter, StringComparison.Ordinal)
+            arguments.Select(argument =>
+                argument.All(character =>
+                    char.IsAsciiLetterOrDigit(character) || "-_./:=+,".Contains(character, StringComparison.Ordinal)
                 )
-                    ? word
-                    : $"'{word.Replace("'", "'\\''", StringComparison.Ordinal)}'"
+                    ? argument
+                    : $"'{argument.Replace("'", "'\\''", StringComparison.Ordinal)}'"
             )
         );
 
@@ -131,7 +142,7 @@ public sealed class ChildProcess : IDisposable
     public async Task StopAsync()
     {
         _process.StandardInput.Close();
-        if (await Task.WhenAny(Ended, Task.Delay(StopLimit)) != Ended)
+        if (await Task.WhenAny(Exited, Task.Delay(StopTimeout)) != Exited)
         {
             await KillAsync();
         }
@@ -141,32 +152,32 @@ public sealed class ChildProcess : IDisposable
     public async Task KillAsync()
     {
         _process.Kill();
-        await Ended;
+        await Exited;
     }
 
     public void Dispose() => _process.Dispose();
 
-    private void Take(string? line)
+    private void OnOutputLine(string? line)
     {
         if (line is not null)
         {
-            _firstLine.TrySetResult(line);
-            _print?.Invoke(line);
+            _firstOutputLine.TrySetResult(line);
+            _onOutput?.Invoke(line);
         }
     }
 
-    private async Task<ChildEnd> WaitAsync()
+    private async Task<ChildExit> WaitForExitAsync()
     {
         await _process.WaitForExitAsync();
-        var end = new ChildEnd(_process.ExitCode, _lastError);
-        _firstLine.TrySetException(new ChildFailedException(end, Words));
-        return end;
+        var exit = new ChildExit(_process.ExitCode, _lastErrorLine);
+        _firstOutputLine.TrySetException(new ChildFailedException(exit, Arguments));
+        return exit;
     }
 }
 
 /// <summary>A process ended before it was there.</summary>
-public sealed class ChildFailedException(ChildEnd end, IEnumerable<string> words)
-    : CommandException($"a process ended before it was there ({end}): {ChildProcess.LineOf(words)}")
+public sealed class ChildFailedException(ChildExit exit, IEnumerable<string> arguments)
+    : CommandException($"a process ended before it was there ({exit}): {ChildProcess.FormatOrdoCommandLine(arguments)}")
 {
-    public ChildEnd End => end;
+    public ChildExit Exit => exit;
 }

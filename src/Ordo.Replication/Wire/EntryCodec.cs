@@ -9,51 +9,51 @@ namespace Ordo.Replication.Wire;
 /// </remarks>
 internal static class EntryCodec
 {
-    public static void Write(ByteWriter writer, ReadOnlySpan<Entry> entries)
+    public static void Write(ByteWriter writer, ReadOnlySpan<RaftEntry> entries)
     {
-        writer.Var((ulong)entries.Length);
+        writer.WriteVarUInt64((ulong)entries.Length);
         foreach (ref readonly var entry in entries)
         {
-            writer.Signed(entry.Term.Value);
-            writer.Byte((byte)entry.Kind);
-            writer.Blob(entry.Command.Span);
+            writer.WriteVarInt64(entry.Term.Value);
+            writer.WriteByte((byte)entry.Kind);
+            writer.WriteLengthPrefixedBytes(entry.Command.Span);
         }
     }
 
     /// <summary>
     /// Reads the row behind an entry; commands are slices of <paramref name="bytes"/>, which the reader walks.
     /// </summary>
-    public static Entry[] Read(ref ByteReader reader, ReadOnlyMemory<byte> bytes, LogIndex previous)
+    public static RaftEntry[] Read(ref ByteReader reader, ReadOnlyMemory<byte> bytes, LogIndex prevLogIndex)
     {
-        const int smallestEntry = 3;
-        var count = reader.Count(reader.Remaining / smallestEntry);
-        var entries = new Entry[count];
-        for (var i = 0; i < count && !reader.Failed; i++)
+        const int minEntryBytes = 3;
+        var count = reader.ReadBoundedInt32(reader.Remaining / minEntryBytes);
+        var entries = new RaftEntry[count];
+        for (var i = 0; i < count && !reader.HasFailed; i++)
         {
             var term = ReadTerm(ref reader);
-            var kind = (EntryKind)reader.Byte();
-            var length = reader.Blob().Length;
-            if (kind > EntryKind.Members)
+            var kind = (EntryKind)reader.ReadByte();
+            var length = reader.ReadLengthPrefixedBytes().Length;
+            if (kind > EntryKind.ConfigurationChange)
             {
-                reader.Fail();
+                reader.MarkFailed();
             }
 
-            entries[i] = new Entry(previous + i + 1, term, kind, bytes.Slice(reader.Position - length, length));
+            entries[i] = new RaftEntry(prevLogIndex + i + 1, term, kind, bytes.Slice(reader.Position - length, length));
         }
 
-        return reader.Failed ? [] : entries;
+        return reader.HasFailed ? [] : entries;
     }
 
-    public static LogIndex ReadIndex(ref ByteReader reader) => new(NotNegative(ref reader));
+    public static LogIndex ReadIndex(ref ByteReader reader) => new(ReadNonNegative(ref reader));
 
-    public static Term ReadTerm(ref ByteReader reader) => new(NotNegative(ref reader));
+    public static Term ReadTerm(ref ByteReader reader) => new(ReadNonNegative(ref reader));
 
-    private static long NotNegative(ref ByteReader reader)
+    private static long ReadNonNegative(ref ByteReader reader)
     {
-        var value = reader.Signed();
+        var value = reader.ReadVarInt64();
         if (value < 0)
         {
-            reader.Fail();
+            reader.MarkFailed();
         }
 
         return value;

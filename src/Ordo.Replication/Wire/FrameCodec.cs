@@ -4,9 +4,9 @@ using Ordo.Primitives;
 
 namespace Ordo.Replication.Wire;
 
-public enum FrameRead
+public enum FrameReadStatus
 {
-    Frame,
+    Complete,
     Incomplete,
 
     /// <summary>The bytes are no frame: the connection is of no use any more.</summary>
@@ -25,20 +25,20 @@ public static class FrameCodec
 
     public static void Write(ByteWriter writer, PeerMessage message)
     {
-        var start = Begin(writer);
+        var start = BeginFrame(writer);
         MessageCodec.Write(writer, message);
-        End(writer, start);
+        EndFrame(writer, start);
     }
 
-    /// <summary>Starts a frame; the payload is written next, then comes <see cref="End"/>.</summary>
-    public static int Begin(ByteWriter writer)
+    /// <summary>Starts a frame; the payload is written next, then comes <see cref="EndFrame"/>.</summary>
+    public static int BeginFrame(ByteWriter writer)
     {
         var start = writer.Length;
-        writer.Take(HeaderBytes);
+        writer.Reserve(HeaderBytes);
         return start;
     }
 
-    public static void End(ByteWriter writer, int start)
+    public static void EndFrame(ByteWriter writer, int start)
     {
         var length = writer.Length - start - HeaderBytes;
         if (length > MaxPayloadBytes)
@@ -49,18 +49,21 @@ public static class FrameCodec
             );
         }
 
-        var header = writer.Patch(start, HeaderBytes);
+        var header = writer.GetWrittenSlice(start, HeaderBytes);
         BinaryPrimitives.WriteInt32LittleEndian(header, length);
-        BinaryPrimitives.WriteUInt32LittleEndian(header[4..], Crc32C.Of(writer.Patch(start + HeaderBytes, length)));
+        BinaryPrimitives.WriteUInt32LittleEndian(
+            header[4..],
+            Crc32C.Compute(writer.GetWrittenSlice(start + HeaderBytes, length))
+        );
     }
 
     /// <summary>Takes one frame off the front of what was received.</summary>
-    public static FrameRead TryRead(ref ReadOnlySequence<byte> received, out byte[] payload)
+    public static FrameReadStatus TryRead(ref ReadOnlySequence<byte> received, out byte[] payload)
     {
         payload = [];
         if (received.Length < HeaderBytes)
         {
-            return FrameRead.Incomplete;
+            return FrameReadStatus.Incomplete;
         }
 
         Span<byte> header = stackalloc byte[HeaderBytes];
@@ -68,18 +71,18 @@ public static class FrameCodec
         var length = BinaryPrimitives.ReadInt32LittleEndian(header);
         if (length is < 1 or > MaxPayloadBytes)
         {
-            return FrameRead.Malformed;
+            return FrameReadStatus.Malformed;
         }
 
         if (received.Length < HeaderBytes + length)
         {
-            return FrameRead.Incomplete;
+            return FrameReadStatus.Incomplete;
         }
 
         payload = received.Slice(HeaderBytes, length).ToArray(); // A new array: the commands in it live on in the log.
         received = received.Slice(HeaderBytes + length);
-        return Crc32C.Of(payload) == BinaryPrimitives.ReadUInt32LittleEndian(header[4..])
-            ? FrameRead.Frame
-            : FrameRead.Malformed;
+        return Crc32C.Compute(payload) == BinaryPrimitives.ReadUInt32LittleEndian(header[4..])
+            ? FrameReadStatus.Complete
+            : FrameReadStatus.Malformed;
     }
 }

@@ -13,7 +13,7 @@ public static class MessageCodec
     /// <summary>What fits into a frame at its smallest.</summary>
     private const int MaxItems = FrameCodec.MaxPayloadBytes / 2;
 
-    private enum Kind : byte
+    private enum MessageKind : byte
     {
         PreVoteRequest = 1,
         PreVoteReply = 2,
@@ -31,7 +31,7 @@ public static class MessageCodec
         SnapshotProgress = 14,
         TimeoutNow = 15,
         ForwardedCommands = 32,
-        ForwardRefused = 33,
+        ForwardRejected = 33,
         MemberStatus = 34,
     }
 
@@ -43,29 +43,29 @@ public static class MessageCodec
                 WriteRaft(writer, m);
                 break;
             case ForwardedCommands m:
-                writer.Byte((byte)Kind.ForwardedCommands);
+                writer.WriteByte((byte)MessageKind.ForwardedCommands);
                 WriteForwarded(writer, m);
                 break;
-            case ForwardRefused m:
-                writer.Byte((byte)Kind.ForwardRefused);
-                writer.Var(m.Boot);
-                writer.Var(m.Expected);
-                writer.Bool(m.Missing);
-                writer.Text(m.Reason ?? "");
+            case ForwardRejected m:
+                writer.WriteByte((byte)MessageKind.ForwardRejected);
+                writer.WriteVarUInt64(m.Incarnation);
+                writer.WriteVarUInt64(m.ExpectedNumber);
+                writer.WriteBool(m.HasMissingCommands);
+                writer.WriteString(m.Reason ?? "");
                 break;
             case MemberStatus m:
-                writer.Byte((byte)Kind.MemberStatus);
-                writer.Byte((byte)m.Role);
-                writer.Signed(m.Applied.Value);
-                writer.Signed(m.Age.AgeMs);
-                writer.Bool(m.Age.IsConfirmed);
-                m.Flushed.Write(writer);
-                writer.UInt64(m.Hash.Content);
-                writer.UInt64(m.Hash.Chain);
+                writer.WriteByte((byte)MessageKind.MemberStatus);
+                writer.WriteByte((byte)m.Role);
+                writer.WriteVarInt64(m.AppliedIndex.Value);
+                writer.WriteVarInt64(m.ClusterTime.ClusterTimeMs);
+                writer.WriteBool(m.ClusterTime.IsConfirmed);
+                m.LastFlushed.Write(writer);
+                writer.WriteUInt64(m.Hash.ContentHash);
+                writer.WriteUInt64(m.Hash.ChainHash);
                 m.Capacity.Write(writer);
                 break;
             default:
-                throw DoesNotTravel(message);
+                throw CreateUnsupportedMessageException(message);
         }
     }
 
@@ -75,35 +75,35 @@ public static class MessageCodec
     public static PeerMessage? TryRead(ReadOnlyMemory<byte> payload)
     {
         var reader = new ByteReader(payload.Span);
-        var kind = (Kind)reader.Byte();
+        var kind = (MessageKind)reader.ReadByte();
         PeerMessage? message = kind switch
         {
-            Kind.ForwardedCommands => ReadForwarded(ref reader, payload),
-            Kind.ForwardRefused => new ForwardRefused(
-                reader.Var(),
-                reader.Var(),
-                reader.Bool(),
-                reader.Text() is { Length: > 0 } reason ? reason : null
+            MessageKind.ForwardedCommands => ReadForwarded(ref reader, payload),
+            MessageKind.ForwardRejected => new ForwardRejected(
+                reader.ReadVarUInt64(),
+                reader.ReadVarUInt64(),
+                reader.ReadBool(),
+                reader.ReadString() is { Length: > 0 } reason ? reason : null
             ),
-            Kind.MemberStatus => new MemberStatus(
+            MessageKind.MemberStatus => new MemberStatus(
                 ReadRole(ref reader),
                 ReadIndex(ref reader),
-                new AgeWord(reader.Signed(), reader.Bool()),
-                Incarnation.Read(ref reader),
-                new StateHash(reader.UInt64(), reader.UInt64()),
+                new ClusterTimeReport(reader.ReadVarInt64(), reader.ReadBool()),
+                IncarnationRecord.Read(ref reader),
+                new StateHash(reader.ReadUInt64(), reader.ReadUInt64()),
                 Quotas.Read(ref reader)
             ),
             _ => ReadRaft(kind, ref reader, payload),
         };
-        return reader.IsComplete ? message : null;
+        return reader.IsFullyConsumed ? message : null;
     }
 
-    private static OrderRole ReadRole(ref ByteReader reader)
+    private static ConsensusRole ReadRole(ref ByteReader reader)
     {
-        var role = (OrderRole)reader.Byte();
-        if (role > OrderRole.Leader)
+        var role = (ConsensusRole)reader.ReadByte();
+        if (role > ConsensusRole.Leader)
         {
-            reader.Fail();
+            reader.MarkFailed();
         }
 
         return role;
@@ -114,150 +114,205 @@ public static class MessageCodec
         switch (message)
         {
             case PreVoteRequest m:
-                Head(writer, Kind.PreVoteRequest, m, m.LastIndex.Value, m.LastTerm.Value);
+                WriteRaftHeader(writer, MessageKind.PreVoteRequest, m, m.LastLogIndex.Value, m.LastLogTerm.Value);
                 break;
             case PreVoteReply m:
-                Head(writer, Kind.PreVoteReply, m);
-                writer.Bool(m.Granted);
+                WriteRaftHeader(writer, MessageKind.PreVoteReply, m);
+                writer.WriteBool(m.Granted);
                 break;
             case VoteRequest m:
-                Head(writer, Kind.VoteRequest, m, m.LastIndex.Value, m.LastTerm.Value);
-                writer.Bool(m.Transfer);
+                WriteRaftHeader(writer, MessageKind.VoteRequest, m, m.LastLogIndex.Value, m.LastLogTerm.Value);
+                writer.WriteBool(m.IsLeadershipTransfer);
                 break;
             case VoteReply m:
-                Head(writer, Kind.VoteReply, m);
-                writer.Bool(m.Granted);
+                WriteRaftHeader(writer, MessageKind.VoteReply, m);
+                writer.WriteBool(m.Granted);
                 break;
             case AppendRequest m:
-                Head(writer, Kind.AppendRequest, m, m.Previous.Value, m.PreviousTerm.Value, m.Commit.Value);
+                WriteRaftHeader(
+                    writer,
+                    MessageKind.AppendRequest,
+                    m,
+                    m.PrevLogIndex.Value,
+                    m.PrevLogTerm.Value,
+                    m.LeaderCommit.Value
+                );
                 EntryCodec.Write(writer, m.Entries.Span);
                 break;
             case AppendAccepted m:
-                Head(writer, Kind.AppendAccepted, m, m.Match.Value);
+                WriteRaftHeader(writer, MessageKind.AppendAccepted, m, m.MatchIndex.Value);
                 break;
             case AppendRejected m:
-                Head(writer, Kind.AppendRejected, m, m.Rejected.Value, m.HintIndex.Value, m.HintTerm.Value);
+                WriteRaftHeader(
+                    writer,
+                    MessageKind.AppendRejected,
+                    m,
+                    m.RejectedIndex.Value,
+                    m.HintIndex.Value,
+                    m.HintTerm.Value
+                );
                 break;
             case Heartbeat m:
-                Head(writer, Kind.Heartbeat, m, m.Commit.Value, m.Round);
+                WriteRaftHeader(writer, MessageKind.Heartbeat, m, m.LeaderCommit.Value, m.Round);
                 break;
             case HeartbeatReply m:
-                Head(writer, Kind.HeartbeatReply, m, m.Round, m.Received.Value, m.Match.Value);
+                WriteRaftHeader(
+                    writer,
+                    MessageKind.HeartbeatReply,
+                    m,
+                    m.Round,
+                    m.ReceivedIndex.Value,
+                    m.MatchIndex.Value
+                );
                 break;
             case CommitNotice m:
-                Head(writer, Kind.CommitNotice, m, m.Commit.Value);
+                WriteRaftHeader(writer, MessageKind.CommitNotice, m, m.LeaderCommit.Value);
                 break;
             case ReadIndexRequest m:
-                Head(writer, Kind.ReadIndexRequest, m, m.Ticket);
+                WriteRaftHeader(writer, MessageKind.ReadIndexRequest, m, m.Ticket);
                 break;
             case ReadIndexReply m:
-                Head(writer, Kind.ReadIndexReply, m, m.Ticket, m.Index.Value);
+                WriteRaftHeader(writer, MessageKind.ReadIndexReply, m, m.Ticket, m.ReadIndex.Value);
                 break;
             case SnapshotChunk m:
-                Head(writer, Kind.SnapshotChunk, m, m.Index.Value, m.IndexTerm.Value, m.Offset, m.Total);
-                writer.Blob(m.Bytes.Span);
+                WriteRaftHeader(
+                    writer,
+                    MessageKind.SnapshotChunk,
+                    m,
+                    m.LastIncludedIndex.Value,
+                    m.LastIncludedTerm.Value,
+                    m.Offset,
+                    m.TotalBytes
+                );
+                writer.WriteLengthPrefixedBytes(m.Bytes.Span);
                 break;
             case SnapshotProgress m:
-                Head(writer, Kind.SnapshotProgress, m, m.Index.Value, m.NextOffset);
+                WriteRaftHeader(writer, MessageKind.SnapshotProgress, m, m.LastIncludedIndex.Value, m.NextOffset);
                 break;
             case TimeoutNow m:
-                Head(writer, Kind.TimeoutNow, m);
+                WriteRaftHeader(writer, MessageKind.TimeoutNow, m);
                 break;
             default:
-                throw DoesNotTravel(message);
+                throw CreateUnsupportedMessageException(message);
         }
     }
 
-    private static PeerMessage? ReadRaft(Kind kind, ref ByteReader r, ReadOnlyMemory<byte> payload)
+    private static PeerMessage? ReadRaft(MessageKind kind, ref ByteReader reader, ReadOnlyMemory<byte> payload)
     {
-        var term = ReadTerm(ref r);
+        var term = ReadTerm(ref reader);
         return kind switch
         {
-            Kind.PreVoteRequest => new PreVoteRequest(term, ReadIndex(ref r), ReadTerm(ref r)),
-            Kind.PreVoteReply => new PreVoteReply(term, r.Bool()),
-            Kind.VoteRequest => new VoteRequest(term, ReadIndex(ref r), ReadTerm(ref r), r.Bool()),
-            Kind.VoteReply => new VoteReply(term, r.Bool()),
-            Kind.AppendRequest => ReadAppend(term, ref r, payload),
-            Kind.AppendAccepted => new AppendAccepted(term, ReadIndex(ref r)),
-            Kind.AppendRejected => new AppendRejected(term, ReadIndex(ref r), ReadIndex(ref r), ReadTerm(ref r)),
-            Kind.Heartbeat => new Heartbeat(term, ReadIndex(ref r), r.Signed()),
-            Kind.HeartbeatReply => new HeartbeatReply(term, r.Signed(), ReadIndex(ref r), ReadIndex(ref r)),
-            Kind.CommitNotice => new CommitNotice(term, ReadIndex(ref r)),
-            Kind.ReadIndexRequest => new ReadIndexRequest(term, r.Signed()),
-            Kind.ReadIndexReply => new ReadIndexReply(term, r.Signed(), ReadIndex(ref r)),
-            Kind.SnapshotChunk => new SnapshotChunk(
+            MessageKind.PreVoteRequest => new PreVoteRequest(term, ReadIndex(ref reader), ReadTerm(ref reader)),
+            MessageKind.PreVoteReply => new PreVoteReply(term, reader.ReadBool()),
+            MessageKind.VoteRequest => new VoteRequest(
                 term,
-                ReadIndex(ref r),
-                ReadTerm(ref r),
-                r.Signed(),
-                r.Signed(),
-                ReadBlob(ref r, payload)
+                ReadIndex(ref reader),
+                ReadTerm(ref reader),
+                reader.ReadBool()
             ),
-            Kind.SnapshotProgress => new SnapshotProgress(term, ReadIndex(ref r), r.Signed()),
-            Kind.TimeoutNow => new TimeoutNow(term),
+            MessageKind.VoteReply => new VoteReply(term, reader.ReadBool()),
+            MessageKind.AppendRequest => ReadAppendEntries(term, ref reader, payload),
+            MessageKind.AppendAccepted => new AppendAccepted(term, ReadIndex(ref reader)),
+            MessageKind.AppendRejected => new AppendRejected(
+                term,
+                ReadIndex(ref reader),
+                ReadIndex(ref reader),
+                ReadTerm(ref reader)
+            ),
+            MessageKind.Heartbeat => new Heartbeat(term, ReadIndex(ref reader), reader.ReadVarInt64()),
+            MessageKind.HeartbeatReply => new HeartbeatReply(
+                term,
+                reader.ReadVarInt64(),
+                ReadIndex(ref reader),
+                ReadIndex(ref reader)
+            ),
+            MessageKind.CommitNotice => new CommitNotice(term, ReadIndex(ref reader)),
+            MessageKind.ReadIndexRequest => new ReadIndexRequest(term, reader.ReadVarInt64()),
+            MessageKind.ReadIndexReply => new ReadIndexReply(term, reader.ReadVarInt64(), ReadIndex(ref reader)),
+            MessageKind.SnapshotChunk => new SnapshotChunk(
+                term,
+                ReadIndex(ref reader),
+                ReadTerm(ref reader),
+                reader.ReadVarInt64(),
+                reader.ReadVarInt64(),
+                ReadBlob(ref reader, payload)
+            ),
+            MessageKind.SnapshotProgress => new SnapshotProgress(term, ReadIndex(ref reader), reader.ReadVarInt64()),
+            MessageKind.TimeoutNow => new TimeoutNow(term),
             _ => null,
         };
     }
 
-    private static AppendRequest ReadAppend(Term term, ref ByteReader r, ReadOnlyMemory<byte> payload)
+    private static AppendRequest ReadAppendEntries(Term term, ref ByteReader reader, ReadOnlyMemory<byte> payload)
     {
-        var previous = ReadIndex(ref r);
-        var previousTerm = ReadTerm(ref r);
-        var commit = ReadIndex(ref r);
-        return new AppendRequest(term, previous, previousTerm, commit, EntryCodec.Read(ref r, payload, previous));
+        var prevLogIndex = ReadIndex(ref reader);
+        var prevLogTerm = ReadTerm(ref reader);
+        var leaderCommit = ReadIndex(ref reader);
+        return new AppendRequest(
+            term,
+            prevLogIndex,
+            prevLogTerm,
+            leaderCommit,
+            EntryCodec.Read(ref reader, payload, prevLogIndex)
+        );
     }
 
-    private static void WriteForwarded(ByteWriter writer, ForwardedCommands m)
+    private static void WriteForwarded(ByteWriter writer, ForwardedCommands message)
     {
-        writer.Var(m.Boot);
-        writer.Var(m.First);
-        writer.Var((ulong)m.Commands.Count);
-        foreach (var command in m.Commands)
+        writer.WriteVarUInt64(message.Incarnation);
+        writer.WriteVarUInt64(message.FirstNumber);
+        writer.WriteVarUInt64((ulong)message.Commands.Count);
+        foreach (var command in message.Commands)
         {
-            writer.Blob(command.Span);
+            writer.WriteLengthPrefixedBytes(command.Span);
         }
     }
 
-    private static ForwardedCommands ReadForwarded(ref ByteReader r, ReadOnlyMemory<byte> payload)
+    private static ForwardedCommands ReadForwarded(ref ByteReader reader, ReadOnlyMemory<byte> payload)
     {
-        var boot = r.Var();
-        var first = r.Var();
-        var count = r.Count(Math.Min(MaxItems, r.Remaining));
+        var incarnation = reader.ReadVarUInt64();
+        var first = reader.ReadVarUInt64();
+        var count = reader.ReadBoundedInt32(Math.Min(MaxItems, reader.Remaining));
         var commands = new List<ReadOnlyMemory<byte>>(count);
-        for (var i = 0; i < count && !r.Failed; i++)
+        for (var i = 0; i < count && !reader.HasFailed; i++)
         {
-            commands.Add(ReadBlob(ref r, payload));
+            commands.Add(ReadBlob(ref reader, payload));
         }
 
         if (first == 0 || commands.Count == 0)
         {
-            r.Fail();
+            reader.MarkFailed();
         }
 
-        return new ForwardedCommands(boot, first, commands);
+        return new ForwardedCommands(incarnation, first, commands);
     }
 
-    private static ReadOnlyMemory<byte> ReadBlob(ref ByteReader r, ReadOnlyMemory<byte> payload)
+    private static ReadOnlyMemory<byte> ReadBlob(ref ByteReader reader, ReadOnlyMemory<byte> payload)
     {
-        var length = r.Blob().Length;
-        return payload.Slice(r.Position - length, length);
+        var length = reader.ReadLengthPrefixedBytes().Length;
+        return payload.Slice(reader.Position - length, length);
     }
 
-    private static LogIndex ReadIndex(ref ByteReader r) => EntryCodec.ReadIndex(ref r);
+    private static LogIndex ReadIndex(ref ByteReader reader) => EntryCodec.ReadIndex(ref reader);
 
-    private static Term ReadTerm(ref ByteReader r) => EntryCodec.ReadTerm(ref r);
+    private static Term ReadTerm(ref ByteReader reader) => EntryCodec.ReadTerm(ref reader);
 
     /// <summary>What every message of the order begins with: its kind, its term, and its numbers.</summary>
-    private static void Head(ByteWriter writer, Kind kind, RaftMessage message, params ReadOnlySpan<long> numbers)
+    private static void WriteRaftHeader(
+        ByteWriter writer,
+        MessageKind kind,
+        RaftMessage message,
+        params ReadOnlySpan<long> fields
+    )
     {
-        writer.Byte((byte)kind);
-        writer.Signed(message.Term.Value);
-        foreach (var number in numbers)
+        writer.WriteByte((byte)kind);
+        writer.WriteVarInt64(message.Term.Value);
+        foreach (var number in fields)
         {
-            writer.Signed(number);
+            writer.WriteVarInt64(number);
         }
     }
 
-    private static ArgumentException DoesNotTravel(PeerMessage message) =>
+    private static ArgumentException CreateUnsupportedMessageException(PeerMessage message) =>
         new($"{message.GetType().Name} does not travel.", nameof(message));
 }

@@ -12,15 +12,15 @@ namespace Ordo.Server.Access;
 /// </remarks>
 internal sealed class AuthenticationThrottle : IDisposable
 {
-    public const int Burst = 50;
+    public const int BurstLimit = 50;
 
     /// <summary>How long the response to a failure beyond the limit is delayed.</summary>
-    public static readonly TimeSpan Delay = TimeSpan.FromSeconds(1);
+    public static readonly TimeSpan ThrottleDelay = TimeSpan.FromSeconds(1);
 
-    private readonly PartitionedRateLimiter<IPAddress> _failures = PartitionedRateLimiter.Create<IPAddress, IPAddress>(
+    private readonly PartitionedRateLimiter<IPAddress> _limiter = PartitionedRateLimiter.Create<IPAddress, IPAddress>(
         address => RateLimitPartition.GetTokenBucketLimiter(address, _ => new TokenBucketRateLimiterOptions
             {
-                TokenLimit = Burst,
+                TokenLimit = BurstLimit,
                 TokensPerPeriod = 2,
                 ReplenishmentPeriod = TimeSpan.FromSeconds(1),
             })
@@ -36,9 +36,9 @@ internal sealed class AuthenticationThrottle : IDisposable
     /// <summary>Counts a failure. Returns false if the address has exceeded its limit.</summary>
     public bool TryCountFailure(IPAddress? address)
     {
-        using var lease = _failures.AttemptAcquire(address ?? IPAddress.None);
+        using var lease = _limiter.AttemptAcquire(address ?? IPAddress.None);
         return lease.IsAcquired;
     }
 
-    public void Dispose() => _failures.Dispose();
+    public void Dispose() => _limiter.Dispose();
 }

@@ -19,20 +19,20 @@ internal sealed class Caller
     private const string BearerScheme = "Bearer ";
     private const string CommonNameOid = "2.5.4.3"; // RFC 4519, section 2.3.
 
-    private readonly AccessGate _gate;
+    private readonly AuthenticationMiddleware _authentication;
     private readonly byte[]? _tokenDigest;
     private readonly X509Certificate2? _certificate;
     private IReadOnlyList<AccessUser> _searchedUsers = [];
     private AccessUser? _user;
 
-    public Caller(AccessGate gate, HttpContext context)
+    public Caller(AuthenticationMiddleware authentication, HttpContext context)
     {
-        _gate = gate;
+        _authentication = authentication;
         _certificate = context.Connection.ClientCertificate;
         var authorization = context.Request.Headers.Authorization.ToString();
         if (authorization.StartsWith(BearerScheme, StringComparison.OrdinalIgnoreCase))
         {
-            _tokenDigest = AccessGate.DigestOf(authorization[BearerScheme.Length..].Trim());
+            _tokenDigest = AuthenticationMiddleware.HashToken(authorization[BearerScheme.Length..].Trim());
         }
     }
 
@@ -46,7 +46,7 @@ internal sealed class Caller
     public bool HasCredentials => _tokenDigest is not null || _certificate is not null;
 
     /// <summary>The user that the credentials identify now, or null.</summary>
-    public AccessUser? User => UserIn(_gate.Users);
+    public AccessUser? User => FindUser(_authentication.Users);
 
     /// <summary>The principal for the commands of this client.</summary>
     public Principal Principal =>
@@ -56,17 +56,17 @@ internal sealed class Caller
             var user => _tokenDigest is null ? user.CertificatePrincipal : user.TokenPrincipal,
         };
 
-    public static Caller Of(HttpContext context) => context.Features.GetRequiredFeature<Caller>();
+    public static Caller From(HttpContext context) => context.Features.GetRequiredFeature<Caller>();
 
     /// <summary>Returns the error for a missing permission on a name. An empty name stands for all names.</summary>
-    public static Problem Forbidden(string who, Right right, string name)
+    public static Problem Forbidden(string subject, Permission permission, string name)
     {
-        var permission = right.ToString().ToLowerInvariant();
+        var permissionName = permission.ToString().ToLowerInvariant();
         var target = name.Length == 0 ? "all names" : $"'{name}'";
         return new Problem(
             StatusCodes.Status403Forbidden,
             "forbidden",
-            $"{who} lacks the '{permission}' permission on {target}. An admin can run "
+            $"{subject} lacks the '{permissionName}' permission on {target}. An admin can run "
                 + "'ordo access grant NAME --keep-token' with all permissions that the user should have."
         );
     }
@@ -74,42 +74,42 @@ internal sealed class Caller
     /// <summary>
     /// Checks a permission against the users that this member has applied. Returns null if it is met.
     /// </summary>
-    public Problem? Check(Right right, string name)
+    public Problem? CheckPermission(Permission permission, string name)
     {
-        var users = _gate.Users;
+        var users = _authentication.Users;
         if (users.Count == 0)
         {
             return null;
         }
 
-        if (UserIn(users) is not { } user)
+        if (FindUser(users) is not { } user)
         {
-            return WhyUnauthenticated(users);
+            return CreateUnauthenticatedProblem(users);
         }
 
-        return user.May(right, name) ? null : Forbidden($"The user '{user.Name}'", right, name);
+        return user.HasPermission(permission, name) ? null : Forbidden($"The user '{user.Name}'", permission, name);
     }
 
     /// <summary>
-    /// Works like <see cref="Check"/>, but lets this member catch up before it denies the permission, because the
+    /// Works like <see cref="CheckPermission"/>, but lets this member catch up before it denies the permission, because the
     /// permission may have been granted through another member a moment ago.
     /// </summary>
-    public async ValueTask<Problem?> CheckOrCatchUpAsync(Right right, string name)
+    public async ValueTask<Problem?> CheckPermissionWithCatchUpAsync(Permission permission, string name)
     {
-        var denial = Check(right, name);
+        var denial = CheckPermission(permission, name);
         if (denial is null || !HasCredentials)
         {
             return denial;
         }
 
-        await _gate.CatchUpAsync(_gate.Host.ElectionTimeout);
-        return Check(right, name);
+        await _authentication.CatchUpAsync(_authentication.Host.ElectionTimeout);
+        return CheckPermission(permission, name);
     }
 
     /// <summary>Checks a permission against the current users, which a quorum confirms first.</summary>
     /// <returns>Null if the permission is met.</returns>
-    public async Task<Problem?> AuthorizeAsync(Right right, string name, TimeSpan deadline) =>
-        await _gate.CatchUpAsync(deadline) ?? Check(right, name);
+    public async Task<Problem?> AuthorizeAsync(Permission permission, string name, TimeSpan deadline) =>
+        await _authentication.CatchUpAsync(deadline) ?? CheckPermission(permission, name);
 
     /// <summary>Reads the state, and then checks the permission against users that are at least as new.</summary>
     /// <param name="local">
@@ -118,31 +118,31 @@ internal sealed class Caller
     /// </param>
     /// <returns>The outcome of the read, or a denial and no value.</returns>
     public async Task<(ReadOutcome<T> Outcome, Problem? Denial)> ReadAsync<T>(
-        Right right,
+        Permission permission,
         string name,
         Func<OrdoState, T> read,
         bool local,
         TimeSpan deadline
     )
     {
-        var outcome = await _gate.Host.ReadAsync(read, local && _gate.Users.Count == 0, deadline);
-        return Check(right, name) is { } denial ? (default, denial) : (outcome, null);
+        var outcome = await _authentication.Host.ReadAsync(read, local && _authentication.Users.Count == 0, deadline);
+        return CheckPermission(permission, name) is { } denial ? (default, denial) : (outcome, null);
     }
 
-    private AccessUser? UserIn(IReadOnlyList<AccessUser> users)
+    private AccessUser? FindUser(IReadOnlyList<AccessUser> users)
     {
         if (!ReferenceEquals(users, _searchedUsers))
         {
             _user = _tokenDigest is { } digest
-                ? users.FirstOrDefault(user => CryptographicOperations.FixedTimeEquals(user.Digest.Span, digest))
-                : UserOfCertificate(users);
+                ? users.FirstOrDefault(user => CryptographicOperations.FixedTimeEquals(user.TokenHash.Span, digest))
+                : FindUserByCertificate(users);
             _searchedUsers = users;
         }
 
         return _user;
     }
 
-    private Problem WhyUnauthenticated(IReadOnlyList<AccessUser> users)
+    private Problem CreateUnauthenticatedProblem(IReadOnlyList<AccessUser> users)
     {
         if (_tokenDigest is not null)
         {
@@ -152,7 +152,7 @@ internal sealed class Caller
             };
         }
 
-        if (UserNamedByCertificate(users) is not { } user)
+        if (FindUserByCommonName(users) is not { } user)
         {
             return Unauthenticated;
         }
@@ -161,25 +161,25 @@ internal sealed class Caller
         {
             Detail =
                 $"The certificate is not accepted, because it was already valid when '{user.Name}' was revoked at "
-                + $"{UnixTime.ToText(user.CertificatesAfterMs)}. Issue a certificate whose validity begins later.",
+                + $"{UnixTime.ToText(user.CertificateCutoffMs)}. Issue a certificate whose validity begins later.",
         };
     }
 
     /// <summary>Finds the user that the certificate names, unless it belonged to a revoked user of that name.</summary>
-    private AccessUser? UserOfCertificate(IReadOnlyList<AccessUser> users)
+    private AccessUser? FindUserByCertificate(IReadOnlyList<AccessUser> users)
     {
-        var user = UserNamedByCertificate(users);
-        if (user is not { CertificatesAfterMs: > 0 })
+        var user = FindUserByCommonName(users);
+        if (user is not { CertificateCutoffMs: > 0 })
         {
             return user;
         }
 
         var validFromMs = new DateTimeOffset(_certificate!.NotBefore).ToUnixTimeMilliseconds();
-        return validFromMs > user.CertificatesAfterMs ? user : null;
+        return validFromMs > user.CertificateCutoffMs ? user : null;
     }
 
     /// <summary>Finds the user whose name is the only common name in the subject of the certificate.</summary>
-    private AccessUser? UserNamedByCertificate(IReadOnlyList<AccessUser> users)
+    private AccessUser? FindUserByCommonName(IReadOnlyList<AccessUser> users)
     {
         var names = _certificate
             ?.SubjectName.EnumerateRelativeDistinguishedNames()

@@ -10,35 +10,35 @@ namespace Ordo.Server.WebConsole;
 internal static class StatusPage
 {
     /// <summary>The page loads nothing from elsewhere and runs no other script than its own.</summary>
-    private const string Policy =
+    private const string ContentSecurityPolicy =
         "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; frame-ancestors 'none'";
 
     public static void Map(IEndpointRouteBuilder routes)
     {
-        Map(routes, "/", "status.html", "text/html; charset=utf-8");
-        Map(routes, "/api.js", "api.js", "text/javascript; charset=utf-8");
-        Map(routes, "/status.js", "status.js", "text/javascript; charset=utf-8");
-        Map(routes, "/charts.js", "charts.js", "text/javascript; charset=utf-8");
-        Map(routes, "/registers", "registers.html", "text/html; charset=utf-8");
-        Map(routes, "/registers.js", "registers.js", "text/javascript; charset=utf-8");
-        Map(routes, "/status.css", "status.css", "text/css; charset=utf-8");
-        Map(routes, "/favicon.svg", "favicon.svg", "image/svg+xml");
+        MapFile(routes, "/", "status.html", "text/html; charset=utf-8");
+        MapFile(routes, "/api.js", "api.js", "text/javascript; charset=utf-8");
+        MapFile(routes, "/status.js", "status.js", "text/javascript; charset=utf-8");
+        MapFile(routes, "/charts.js", "charts.js", "text/javascript; charset=utf-8");
+        MapFile(routes, "/registers", "registers.html", "text/html; charset=utf-8");
+        MapFile(routes, "/registers.js", "registers.js", "text/javascript; charset=utf-8");
+        MapFile(routes, "/status.css", "status.css", "text/css; charset=utf-8");
+        MapFile(routes, "/favicon.svg", "favicon.svg", "image/svg+xml");
     }
 
     /// <summary>Returns whether routing has matched one of the static files of the pages.</summary>
     public static bool IsPageFile(HttpContext context) =>
-        context.GetEndpoint()?.Metadata.GetMetadata<PageFile>() is not null;
+        context.GetEndpoint()?.Metadata.GetMetadata<PageFileMetadata>() is not null;
 
-    private static void Map(IEndpointRouteBuilder routes, string path, string file, string contentType)
+    private static void MapFile(IEndpointRouteBuilder routes, string path, string file, string contentType)
     {
-        var asset = new Lazy<Asset>(() => Load(file));
+        var asset = new Lazy<Asset>(() => LoadAsset(file));
         routes
             .MapGet(path, context => SendAsync(context, asset.Value, contentType))
-            .IsOpen()
-            .WithMetadata(new PageFile());
+            .AllowUnauthenticated()
+            .WithMetadata(new PageFileMetadata());
     }
 
-    private static Asset Load(string file)
+    private static Asset LoadAsset(string file)
     {
         using var stream = typeof(StatusPage).Assembly.GetManifestResourceStream(file)
             ?? throw new InvalidOperationException($"The page {file} is not embedded.");
@@ -57,11 +57,11 @@ internal static class StatusPage
         }
 
         var headers = context.Response.Headers;
-        headers.ETag = asset.Tag;
+        headers.ETag = asset.ETag;
         headers.CacheControl = "no-cache";
-        headers.ContentSecurityPolicy = Policy;
+        headers.ContentSecurityPolicy = ContentSecurityPolicy;
         headers.XContentTypeOptions = "nosniff";
-        if (context.Request.Headers.IfNoneMatch == asset.Tag)
+        if (context.Request.Headers.IfNoneMatch == asset.ETag)
         {
             context.Response.StatusCode = StatusCodes.Status304NotModified;
             return;
@@ -72,7 +72,7 @@ internal static class StatusPage
         await context.Response.BodyWriter.WriteAsync(asset.Bytes);
     }
 
-    private sealed class PageFile;
+    private sealed class PageFileMetadata;
 
-    private sealed record Asset(byte[] Bytes, string Tag);
+    private sealed record Asset(byte[] Bytes, string ETag);
 }

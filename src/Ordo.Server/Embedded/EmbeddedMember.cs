@@ -17,26 +17,26 @@ internal sealed partial class EmbeddedMember(
     IConfiguration configuration,
     IEnumerable<OrdoMemberSetup> setups,
     IHostEnvironment environment,
-    IHostApplicationLifetime program,
-    OpenMember open,
-    ILoggerFactory loggers
-) : IHostedLifecycleService, IMember, IAsyncDisposable, IDisposable
+    IHostApplicationLifetime lifetime,
+    MemberHostOpener openHost,
+    ILoggerFactory loggerFactory
+) : IHostedLifecycleService, IInProcessMember, IAsyncDisposable, IDisposable
 {
-    private static readonly Failure NotStarted = new(
-        FailureKind.NotDone,
+    private static readonly Failure NotStartedFailure = new(
+        FailureKind.Unavailable,
         "The member in this process is not started. Start the host first."
     );
 
-    private readonly ILogger<EmbeddedMember> _log = loggers.CreateLogger<EmbeddedMember>();
-    private MemberPorts? _ports;
+    private readonly ILogger<EmbeddedMember> _log = loggerFactory.CreateLogger<EmbeddedMember>();
+    private MemberWebHost? _webHost;
     private volatile MemberHost? _host;
-    private Task _watching = Task.CompletedTask;
+    private Task _monitorTask = Task.CompletedTask;
 
     public int Id { get; private set; }
 
-    public bool MayRepeat => !HasEnded;
+    public bool CanRetry => !HasStopped;
 
-    public bool HasEnded => _host is { Ended.IsCompleted: true };
+    public bool HasStopped => _host is { Stopped.IsCompleted: true };
 
     public MemberHost? Host => _host;
 
@@ -44,63 +44,64 @@ internal sealed partial class EmbeddedMember(
 
     public Task<CommandOutcome> SubmitAsync(Command command, TimeSpan deadline) =>
         _host?.SubmitAsync(Principal.System, command, session: null, deadline)
-        ?? Task.FromResult(new CommandOutcome(default, NotStarted));
+        ?? Task.FromResult(new CommandOutcome(default, NotStartedFailure));
 
-    public Task<ReadOutcome<T>> ReadAsync<T>(Func<OrdoState, T> read, bool local, TimeSpan deadline) =>
-        _host?.ReadAsync(read, local, deadline) ?? Task.FromResult(new ReadOutcome<T>(default, NotStarted));
+    public Task<ReadOutcome<T>> ReadAsync<T>(Func<OrdoState, T> read, bool local, TimeSpan timeout) =>
+        _host?.ReadAsync(read, local, timeout) ?? Task.FromResult(new ReadOutcome<T>(default, NotStartedFailure));
 
-    public Task<ReadOutcome<T>> ReadWhenAsync<T>(
+    public Task<ReadOutcome<T>> WaitForValueAsync<T>(
         string name,
         Func<OrdoState, T?> read,
         bool local,
-        TimeSpan deadline,
-        CancellationToken cancellation
+        TimeSpan timeout,
+        CancellationToken cancellationToken
     )
         where T : class =>
-        _host?.ReadWhenAsync(name, read, local, deadline, cancellation)
-        ?? Task.FromResult(new ReadOutcome<T>(default, NotStarted));
+        _host?.WaitForValueAsync(name, read, local, timeout, cancellationToken)
+        ?? Task.FromResult(new ReadOutcome<T>(default, NotStartedFailure));
 
-    public async Task<ClusterView?> DescribeAsync() => _host is { } host ? await host.ClusterAsync() : null;
+    public async Task<ClusterStatus?> GetClusterStatusAsync() =>
+        _host is { } host ? await host.GetClusterStatusAsync() : null;
 
     /// <summary>
     /// Opens the directory and the ports that are asked for, and waits until the member takes requests.
     /// </summary>
     public async Task StartingAsync(CancellationToken cancellationToken)
     {
-        var options = Read();
+        var options = LoadOptions();
         var opensPorts = options.Self is not { ApiPort: 0, PeerPort: 0 };
-        var address = opensPorts ? Ports.AddressOf(options) : null;
-        options.Certificate = ServerCertificate.Load(options.Tls, loggers);
-        var host = open(options, loggers);
+        var address = opensPorts ? KestrelSetup.ResolveListenAddress(options) : null;
+        options.Certificate = ServerCertificate.Load(options.Tls, loggerFactory);
+        var host = openHost(options, loggerFactory);
         _host = host;
         if (address is not null)
         {
-            _ports = MemberPorts.Build(host, options, address, loggers, _ => { });
-            await _ports.StartAsync(cancellationToken);
+            _webHost = MemberWebHost.Build(host, options, address, loggerFactory, _ => { });
+            await _webHost.StartAsync(cancellationToken);
         }
 
         host.Start();
-        _ = Exposure.OrderFirstAdminAsync(host, options.FirstAdmin);
+        _ = StartupSecurity.ProposeFirstAdminAsync(host, options.FirstAdminToken);
         if (options.Members.Count == 1)
         {
             // A single member waits only for its discovery period, so it can serve as soon as the host has started.
-            await Task.WhenAny(host.BootstrapDecided, host.Ended).WaitAsync(cancellationToken);
+            await Task.WhenAny(host.BootstrapDecided, host.Stopped).WaitAsync(cancellationToken);
         }
 
         // It waits for no leader and for no new cluster: programs that start one after the other would wait for each
         // other.
-        if (host.FormationState == FormationState.Formed)
+        if (host.BootstrapState == BootstrapState.Bootstrapped)
         {
-            await Task.WhenAny(host.Running, host.Ended).WaitAsync(cancellationToken);
+            await Task.WhenAny(host.Started, host.Stopped).WaitAsync(cancellationToken);
         }
 
-        if (host.Ended.IsCompleted)
+        if (host.Stopped.IsCompleted)
         {
-            throw new MemberEndedException(await host.Ended ?? host.ReasonNotRunning());
+            throw new MemberStoppedException(await host.Stopped ?? host.GetNotRunningReason());
         }
 
-        LogStarted(options.Member, options.DataDirectory);
-        _watching = WatchAsync(host);
+        LogStarted(options.MemberId, options.DataDirectory);
+        _monitorTask = StopApplicationOnFailureAsync(host);
     }
 
     public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
@@ -113,25 +114,25 @@ internal sealed partial class EmbeddedMember(
 
     public async Task StoppedAsync(CancellationToken cancellationToken)
     {
-        _ports?.EndStreams();
+        _webHost?.EndStreams();
         if (_host is { } host)
         {
             await host.StopAsync();
-            await _watching;
+            await _monitorTask;
         }
 
-        if (_ports is { } ports)
+        if (_webHost is { } webHost)
         {
-            await ports.StopAsync();
+            await webHost.StopAsync();
         }
     }
 
     public async ValueTask DisposeAsync()
     {
         await StoppedAsync(CancellationToken.None);
-        if (_ports is { } ports)
+        if (_webHost is { } webHost)
         {
-            await ports.DisposeAsync();
+            await webHost.DisposeAsync();
         }
 
         if (_host is { } host)
@@ -142,26 +143,26 @@ internal sealed partial class EmbeddedMember(
 
     public void Dispose() => Task.Run(async () => await DisposeAsync()).GetAwaiter().GetResult();
 
-    private OrdoMemberOptions Read()
+    private OrdoMemberOptions LoadOptions()
     {
-        var options = MemberSection.Read(configuration.GetSection(OrdoMemberOptions.SectionName));
+        var options = EmbeddedOptionsLoader.Read(configuration.GetSection(OrdoMemberOptions.SectionName));
         foreach (var setup in setups)
         {
             setup.Apply(options);
         }
 
-        var checkedOptions = MemberSection.Check(options, environment.ContentRootPath);
-        (Id, CallTimeout) = (checkedOptions.Member, options.Timeout);
-        return checkedOptions;
+        var validatedOptions = EmbeddedOptionsLoader.ValidateAndApplyDefaults(options, environment.ContentRootPath);
+        (Id, CallTimeout) = (validatedOptions.MemberId, options.Timeout);
+        return validatedOptions;
     }
 
-    private async Task WatchAsync(MemberHost host)
+    private async Task StopApplicationOnFailureAsync(MemberHost host)
     {
-        if (await host.Ended is { } reason)
+        if (await host.Stopped is { } reason)
         {
-            LogEnded(Id, PlainLine.Of(reason));
+            LogMemberFailed(Id, LineSanitizer.Sanitize(reason));
             Environment.ExitCode = 1; // Whoever watches the process learns that this was no stop that somebody asked for.
-            program.StopApplication();
+            lifetime.StopApplication();
         }
     }
 
@@ -177,11 +178,11 @@ internal sealed partial class EmbeddedMember(
         Level = LogLevel.Critical,
         Message = "Member {Member} cannot go on, and the program stops with it: {Reason}"
     )]
-    private partial void LogEnded(int member, string reason);
+    private partial void LogMemberFailed(int member, string reason);
 }
 
 /// <summary>What a program sets beside the configuration.</summary>
 internal sealed record OrdoMemberSetup(Action<OrdoMemberOptions> Apply);
 
 /// <summary>The member of a program ended while it started; the message is one line and says why.</summary>
-public sealed class MemberEndedException(string message) : Exception(message);
+public sealed class MemberStoppedException(string message) : Exception(message);

@@ -12,11 +12,11 @@ internal sealed class MemberHealthCheck(EmbeddedMember member, IOrdoClient? clie
     )
     {
         var reason = member.Host is { } host
-            ? await Readiness.ReasonNotReadyAsync(host).WaitAsync(cancellationToken)
+            ? await ReadinessCheck.GetNotReadyReasonAsync(host).WaitAsync(cancellationToken)
             : "The member in this process is not started.";
-        var own = reason is null
+        var memberResult = reason is null
             ? HealthCheckResult.Healthy($"Member {member.Id} is ready.")
             : new HealthCheckResult(context.Registration.FailureStatus, reason);
-        return await ReplicaRegistry.CombineAsync(client, own, context);
+        return await ReplicaRegistry.CombineHealthAsync(client, memberResult, context);
     }
 }

@@ -9,12 +9,12 @@ using Ordo.Server.Access;
 
 namespace Ordo.Server.Grpc;
 
-/// <summary>Counts the buffered part of a gRPC request against the <see cref="RequestMemory"/>.</summary>
+/// <summary>Counts the buffered part of a gRPC request against the <see cref="RequestMemoryLimiter"/>.</summary>
 /// <remarks>
 /// The gRPC library buffers a whole message before any service code runs. Without this reader, a client could hold a
 /// nearly complete message on each of a thousand streams.
 /// </remarks>
-internal sealed class ReservingBodyReader(HttpContext context, RequestMemory memory)
+internal sealed class ReservingBodyReader(HttpContext context, RequestMemoryLimiter memory)
     : PipeReader,
         IRequestBodyPipeFeature,
         IDisposable
@@ -25,8 +25,8 @@ internal sealed class ReservingBodyReader(HttpContext context, RequestMemory mem
 
     public PipeReader Reader => this;
 
-    public static void Use(IApplicationBuilder web, RequestMemory memory) =>
-        web.Use(
+    public static void Use(IApplicationBuilder app, RequestMemoryLimiter memory) =>
+        app.Use(
             (context, next) =>
             {
                 if (context.GetEndpoint()?.Metadata.GetMetadata<GrpcMethodMetadata>() is not null)
@@ -85,20 +85,22 @@ internal sealed class ReservingBodyReader(HttpContext context, RequestMemory mem
     private ReadResult Reserve(ReadResult result)
     {
         _start = result.Buffer.Start;
-        if (result.Buffer.Length <= RequestMemory.SmallBodyBytes)
+        if (result.Buffer.Length <= RequestMemoryLimiter.SmallBodyBytes)
         {
             return result;
         }
 
         // Health checks and reflection need no authentication, and never need a large message.
         Dispose();
-        _reservation = Need.Of(context).IsOpen
+        _reservation = PermissionRequirement.From(context).AllowsUnauthenticated
             ? null
-            : memory.TryReserve(Caller.Of(context).User, result.Buffer.Length);
+            : memory.TryReserve(Caller.From(context).User, result.Buffer.Length);
         if (_reservation is null)
         {
             _inner.AdvanceTo(result.Buffer.End);
-            throw CallProblem.Of(new Failure(FailureKind.NotDone, RequestMemory.Busy.Detail)).AsException();
+            throw GrpcError
+                .From(new Failure(FailureKind.Unavailable, RequestMemoryLimiter.BusyProblem.Detail))
+                .ToException();
         }
 
         return result;

@@ -19,8 +19,8 @@ internal static class MessageJson
         writer.WriteStartObject();
         writer.WriteNumber("offset", message.Offset);
         writer.WriteString("time", UnixTime.ToText(message.TimeMs));
-        writer.WriteString("type", message.Type);
-        if (IsTextual(message.Type) && Utf8.IsValid(message.Data.Span))
+        writer.WriteString("type", message.ContentType);
+        if (IsTextual(message.ContentType) && Utf8.IsValid(message.Data.Span))
         {
             writer.WriteString("data", message.Data.Span);
         }
@@ -29,7 +29,7 @@ internal static class MessageJson
             writer.WriteBase64String("base64", message.Data.Span);
         }
 
-        writer.WriteString("cursor", TopicCursor.Format(new TopicPlace(topic, message.Offset + 1)));
+        writer.WriteString("cursor", CursorText.Format(new TopicCursor(topic, message.Offset + 1)));
         writer.WriteEndObject();
     }
 
@@ -40,8 +40,8 @@ internal static class MessageJson
         long bytes = 0;
         foreach (var message in page.Messages)
         {
-            bytes += fieldBytes + message.Type.Length + (message.Data.Length * 4L / 3);
-            foreach (var value in IsTextual(message.Type) ? message.Data.Span : [])
+            bytes += fieldBytes + message.ContentType.Length + (message.Data.Length * 4L / 3);
+            foreach (var value in IsTextual(message.ContentType) ? message.Data.Span : [])
             {
                 bytes += value is < (byte)' ' or > (byte)'~' ? 5 : 0;
             }
@@ -51,19 +51,19 @@ internal static class MessageJson
     }
 
     /// <summary>Writes the next offset, and the cursor with which a read continues there.</summary>
-    public static void WriteNext(Utf8JsonWriter writer, in TopicPlace next)
+    public static void WriteNextCursor(Utf8JsonWriter writer, in TopicCursor next)
     {
-        writer.WriteNumber("next", next.Next);
-        writer.WriteString("cursor", TopicCursor.Format(next));
+        writer.WriteNumber("next", next.NextOffset);
+        writer.WriteString("cursor", CursorText.Format(next));
     }
 
     private static bool IsTextual(string type)
     {
-        var essence = type.Split(';', 2)[0].TrimEnd();
-        return essence.Length == 0
-            || essence.StartsWith("text/", StringComparison.OrdinalIgnoreCase)
-            || essence.EndsWith("+json", StringComparison.OrdinalIgnoreCase)
-            || essence.EndsWith("+xml", StringComparison.OrdinalIgnoreCase)
-            || TextualTypes.Contains(essence, StringComparer.OrdinalIgnoreCase);
+        var mediaType = type.Split(';', 2)[0].TrimEnd();
+        return mediaType.Length == 0
+            || mediaType.StartsWith("text/", StringComparison.OrdinalIgnoreCase)
+            || mediaType.EndsWith("+json", StringComparison.OrdinalIgnoreCase)
+            || mediaType.EndsWith("+xml", StringComparison.OrdinalIgnoreCase)
+            || TextualTypes.Contains(mediaType, StringComparer.OrdinalIgnoreCase);
     }
 }

@@ -5,10 +5,10 @@ namespace Ordo.Server.Http;
 /// <summary>A text of which each line is a message; the last one may have no end.</summary>
 internal static class MessageLines
 {
-    public static IReadOnlyList<MessageContent> Of(ReadOnlyMemory<byte> text, string type)
+    public static IReadOnlyList<MessageContent> Split(ReadOnlyMemory<byte> text, string type)
     {
         var messages = new List<MessageContent>();
-        while (!text.IsEmpty && messages.Count <= TopicRules.MaxBatch) // One more is refused, however many there are.
+        while (!text.IsEmpty && messages.Count <= TopicRules.MaxBatchSize) // One more is refused, however many there are.
         {
             var end = text.Span.IndexOf((byte)'\n');
             var line = end < 0 ? text : text[..end];

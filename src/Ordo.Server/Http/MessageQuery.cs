@@ -8,67 +8,67 @@ namespace Ordo.Server.Http;
 /// <param name="From">
 /// Where it goes on; offset 0 for its kept place, or else for the first message that is kept.
 /// </param>
-/// <param name="Reader">The name under which its place is kept; null for none.</param>
-/// <param name="Wait">How long it waits for a message that is not there yet.</param>
-internal sealed record MessageQuery(string Topic, TopicPlace From, string? Reader, int Limit, TimeSpan Wait)
+/// <param name="Consumer">The name under which its place is kept; null for none.</param>
+/// <param name="WaitTimeout">How long it waits for a message that is not there yet.</param>
+internal sealed record MessageQuery(string Topic, TopicCursor From, string? Consumer, int Limit, TimeSpan WaitTimeout)
 {
     /// <summary>What a browser sends when it opens a stream of events again (the HTML standard, section 9.2).</summary>
-    public const string LastEventHeader = "Last-Event-ID";
+    public const string LastEventIdHeader = "Last-Event-ID";
 
     /// <summary>The query parameter that names a consumer.</summary>
     public const string ConsumerParameter = "as";
 
     private const int MaxWaitMs = 5 * 60 * 1000; // Boxes on the way forget a connection that is silent for longer.
 
-    private static readonly (string Letters, int Ms)[] Units = [("ms", 1), ("s", 1000), ("m", 60_000)];
+    private static readonly (string Suffix, int Ms)[] DurationUnits = [("ms", 1), ("s", 1000), ("m", 60_000)];
 
     public static bool TryRead(HttpRequest request, string topic, out MessageQuery query, out Problem problem)
     {
-        var (given, last) = (request.Query, request.Headers[LastEventHeader]);
-        var place = default(TopicPlace);
+        var (parameters, lastEventId) = (request.Query, request.Headers[LastEventIdHeader]);
+        var cursor = default(TopicCursor);
         var (limit, waitMs) = (0, 0);
-        var reader = given[ConsumerParameter].Count == 0 ? null : given[ConsumerParameter].ToString();
-        var wrong =
-            !TryFrom(given["from"], ref place)
-                ? $"from is {Quoted.Text(given["from"])}; allowed: the 'cursor' of an earlier response, or an offset from 1 to {long.MaxValue}."
-            : !TryEventId(last, ref place)
-                ? $"{LastEventHeader} is {Quoted.Text(last)}; allowed: the id of an event of this topic."
-            : !NamedList<TopicView>.TryLimit(given["limit"], out limit)
-                ? $"limit is {Quoted.Text(given["limit"])}; allowed: a whole number from 1 to {long.MaxValue}."
-            : !TryWait(given["wait"], out waitMs)
-                ? $"wait is {Quoted.Text(given["wait"])}; allowed: a time such as 500ms, 30s or 2m, up to 5m."
-            : reader is null ? null
-            : TopicRules.CheckReader(reader);
-        problem = wrong is null ? default : Problem.Invalid(wrong);
-        query = new MessageQuery(topic, place, reader, limit, TimeSpan.FromMilliseconds(waitMs));
-        return wrong is null;
+        var consumer = parameters[ConsumerParameter].Count == 0 ? null : parameters[ConsumerParameter].ToString();
+        var error =
+            !TryParseFrom(parameters["from"], ref cursor)
+                ? $"from is {InputText.Quote(parameters["from"])}; allowed: the 'cursor' of an earlier response, or an offset from 1 to {long.MaxValue}."
+            : !TryParseEventId(lastEventId, ref cursor)
+                ? $"{LastEventIdHeader} is {InputText.Quote(lastEventId)}; allowed: the id of an event of this topic."
+            : !PagedListEndpoint<TopicDescription>.TryParseLimit(parameters["limit"], out limit)
+                ? $"limit is {InputText.Quote(parameters["limit"])}; allowed: a whole number from 1 to {long.MaxValue}."
+            : !TryParseWait(parameters["wait"], out waitMs)
+                ? $"wait is {InputText.Quote(parameters["wait"])}; allowed: a time such as 500ms, 30s or 2m, up to 5m."
+            : consumer is null ? null
+            : TopicRules.ValidateConsumerName(consumer);
+        problem = error is null ? default : Problem.Invalid(error);
+        query = new MessageQuery(topic, cursor, consumer, limit, TimeSpan.FromMilliseconds(waitMs));
+        return error is null;
     }
 
-    private static bool TryFrom(StringValues text, ref TopicPlace place)
+    private static bool TryParseFrom(StringValues text, ref TopicCursor cursor)
     {
-        if (TopicCursor.TryParseNumber(text, out var offset))
+        if (CursorText.TryParseNumber(text, out var offset))
         {
-            place = new TopicPlace(0, offset);
+            cursor = new TopicCursor(0, offset);
             return offset > 0;
         }
 
-        return text.Count == 0 || TopicCursor.TryParse(text, out place);
+        return text.Count == 0 || CursorText.TryParse(text, out cursor);
     }
 
     /// <summary>
     /// Goes on behind the last event, whatever the address says: who opens a stream again sends it as it was.
     /// </summary>
-    private static bool TryEventId(StringValues text, ref TopicPlace place) =>
-        text.Count == 0 || TopicCursor.TryParse(text, out place);
+    private static bool TryParseEventId(StringValues text, ref TopicCursor cursor) =>
+        text.Count == 0 || CursorText.TryParse(text, out cursor);
 
-    private static bool TryWait(StringValues text, out int ms)
+    private static bool TryParseWait(StringValues text, out int ms)
     {
         ms = 0;
         var wait = text.ToString();
-        var unit = Array.Find(Units, unit => wait.EndsWith(unit.Letters, StringComparison.Ordinal));
+        var unit = Array.Find(DurationUnits, unit => wait.EndsWith(unit.Suffix, StringComparison.Ordinal));
         if (
             unit.Ms == 0
-            || !TopicCursor.TryParseNumber(wait[..^unit.Letters.Length], out var count)
+            || !CursorText.TryParseNumber(wait[..^unit.Suffix.Length], out var count)
             || count > MaxWaitMs / unit.Ms
         )
         {

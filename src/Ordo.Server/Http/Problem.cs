@@ -16,16 +16,16 @@ internal readonly record struct Problem(int Status, string Code, string Detail)
     public static Problem Invalid(string detail) => new(StatusCodes.Status400BadRequest, "invalid", detail);
 
     /// <summary>It never takes effect; a retry may succeed.</summary>
-    public static Problem NotDone(string code, string detail) =>
+    public static Problem Unavailable(string code, string detail) =>
         new(StatusCodes.Status503ServiceUnavailable, code, detail);
 
     /// <summary>
     /// Writes it as <c>application/problem+json</c> (RFC 9457), with <c>code</c> and more besides what is defined
     /// there.
     /// </summary>
-    public void Write(HttpResponse response, Action<Utf8JsonWriter>? more = null)
+    public void Write(HttpResponse response, Action<Utf8JsonWriter>? writeExtensions = null)
     {
-        if (MessageEvents.TryWriteRetry(response, this))
+        if (MessageEventStream.TryWriteRetry(response, this))
         {
             return;
         }
@@ -42,22 +42,23 @@ internal readonly record struct Problem(int Status, string Code, string Detail)
         }
 
         var problem = this;
-        Json.Write(response, ContentType, writer =>
+        JsonResponse.Write(response, ContentType, writer =>
         {
             writer.WriteString("type", "about:blank");
             writer.WriteString("title", ReasonPhrases.GetReasonPhrase(problem.Status));
             writer.WriteNumber("status", problem.Status);
             writer.WriteString("detail", problem.Detail);
             writer.WriteString("code", problem.Code);
-            more?.Invoke(writer);
+            writeExtensions?.Invoke(writer);
         });
     }
 }
 
 /// <summary>What a client sent, as a problem repeats it.</summary>
-internal static class Quoted
+internal static class InputText
 {
-    private const int MaxChars = 60; // Enough to know it again: the longest number has 20; names and keys of common length fit.
+    private const int MaxQuotedLength = 60; // Enough to know it again: the longest number has 20; names and keys of common length fit.
 
-    public static string Text(string? text) => text is { Length: > MaxChars } ? $"'{text[..MaxChars]}…'" : $"'{text}'";
+    public static string Quote(string? text) =>
+        text is { Length: > MaxQuotedLength } ? $"'{text[..MaxQuotedLength]}…'" : $"'{text}'";
 }

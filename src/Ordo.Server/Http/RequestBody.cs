@@ -12,23 +12,23 @@ internal static class RequestBody
 {
     /// <summary>Of a route that holds its bodies to another limit than all others.</summary>
     /// <remarks>Kestrel has none there: it would cut off who sends more, before that one has read why.</remarks>
-    public static readonly DisableRequestSizeLimitAttribute OwnLimit = new();
+    public static readonly DisableRequestSizeLimitAttribute DisableServerSizeLimit = new();
 
-    private const string TakesNone = "This request takes no body. Send it without one.";
+    private const string NoBodyAllowedMessage = "This request takes no body. Send it without one.";
 
     /// <summary>
     /// Refuses what a request that takes no body has in it, save for the empty object that many libraries send instead.
     /// </summary>
-    public static ValueTask<Problem?> RefuseAnyAsync(HttpRequest request, int maxBytes) =>
-        IsSurelyEmpty(request) ? default : RefuseContentAsync(request, maxBytes);
+    public static ValueTask<Problem?> ValidateEmptyAsync(HttpRequest request, int maxBytes) =>
+        IsKnownEmpty(request) ? default : ReadAndValidateEmptyAsync(request, maxBytes);
 
     /// <summary>The JSON of a request, empty when there is none, or why it is refused.</summary>
-    public static async ValueTask<(ReadOnlySequence<byte> Json, Problem? Refusal)> ReadJsonAsync(
+    public static async ValueTask<(ReadOnlySequence<byte> Json, Problem? Rejection)> ReadJsonAsync(
         HttpRequest request,
         int maxBytes
     )
     {
-        if (IsSurelyEmpty(request))
+        if (IsKnownEmpty(request))
         {
             return default;
         }
@@ -39,18 +39,18 @@ internal static class RequestBody
             return (default, problem);
         }
 
-        return body.IsEmpty || TakesAsJson(request, body)
+        return body.IsEmpty || IsJson(request, body)
             ? (body, null)
-            : (default, WrongType("This request takes JSON: give it Content-Type application/json."));
+            : (default, CreateMediaTypeProblem("This request takes JSON: give it Content-Type application/json."));
     }
 
     /// <summary>The bytes of a request, whatever their type, or why it is refused.</summary>
-    public static async ValueTask<(ReadOnlySequence<byte> Bytes, Problem? Refusal)> ReadBytesAsync(
+    public static async ValueTask<(ReadOnlySequence<byte> Bytes, Problem? Rejection)> ReadBytesAsync(
         HttpRequest request,
         int maxBytes
     )
     {
-        if (IsSurelyEmpty(request))
+        if (IsKnownEmpty(request))
         {
             return default;
         }
@@ -61,32 +61,34 @@ internal static class RequestBody
     /// <summary>
     /// Hands on the bytes of a long request piece by piece, until their taker says false; or tells why it is refused.
     /// </summary>
-    public static async ValueTask<Problem?> ReadPiecesAsync(
+    public static async ValueTask<Problem?> ReadChunksAsync(
         HttpRequest request,
         int maxBytes,
-        Func<ReadOnlySequence<byte>, Task<bool>> take
+        Func<ReadOnlySequence<byte>, Task<bool>> handleChunk
     )
     {
-        var left = maxBytes - (request.ContentLength > maxBytes ? request.ContentLength.Value : 0);
-        while (left >= 0 && await ReadSomeAsync(request) is { } read && (left -= read.Buffer.Length) >= 0)
+        var remaining = maxBytes - (request.ContentLength > maxBytes ? request.ContentLength.Value : 0);
+        while (
+            remaining >= 0 && await ReadAvailableAsync(request) is { } read && (remaining -= read.Buffer.Length) >= 0
+        )
         {
-            var goesOn = await take(read.Buffer) && !read.IsCompleted;
+            var shouldContinue = await handleChunk(read.Buffer) && !read.IsCompleted;
             request.BodyReader.AdvanceTo(read.Buffer.End);
-            if (!goesOn)
+            if (!shouldContinue)
             {
                 return null;
             }
         }
 
-        return TooLarge(maxBytes);
+        return CreateTooLargeProblem(maxBytes);
     }
 
-    private static bool IsSurelyEmpty(HttpRequest request) =>
+    private static bool IsKnownEmpty(HttpRequest request) =>
         request.ContentLength == 0
         || request.HttpContext.Features.Get<IHttpRequestBodyDetectionFeature>() is { CanHaveBody: false };
 
     /// <summary>JSON by its type, or an object that <c>curl -d</c> has called a form.</summary>
-    private static bool TakesAsJson(HttpRequest request, in ReadOnlySequence<byte> body) =>
+    private static bool IsJson(HttpRequest request, in ReadOnlySequence<byte> body) =>
         request.HasJsonContentType()
         || (
             body.FirstSpan is [(byte)'{', ..]
@@ -96,11 +98,11 @@ internal static class RequestBody
 
     private static bool IsEmptyObject(in ReadOnlySequence<byte> json)
     {
-        var nothing = 0;
-        return JsonObject.TryRead(json, [], static (int _, in Utf8JsonReader _, ref int _) => false, ref nothing);
+        var unused = 0;
+        return JsonObjectReader.TryRead(json, [], static (int _, in Utf8JsonReader _, ref int _) => false, ref unused);
     }
 
-    private static async ValueTask<Problem?> RefuseContentAsync(HttpRequest request, int maxBytes)
+    private static async ValueTask<Problem?> ReadAndValidateEmptyAsync(HttpRequest request, int maxBytes)
     {
         var (body, problem) = await ReadAsync(request, maxBytes);
         if (problem is not null)
@@ -108,12 +110,14 @@ internal static class RequestBody
             return problem;
         }
 
-        if (body.IsEmpty || (TakesAsJson(request, body) && IsEmptyObject(body)))
+        if (body.IsEmpty || (IsJson(request, body) && IsEmptyObject(body)))
         {
             return null;
         }
 
-        return request.HasJsonContentType() ? Problem.Invalid(TakesNone) : WrongType(TakesNone);
+        return request.HasJsonContentType()
+            ? Problem.Invalid(NoBodyAllowedMessage)
+            : CreateMediaTypeProblem(NoBodyAllowedMessage);
     }
 
     /// <summary>Reads the body until it is longer than the limit, and not at all when it says so before.</summary>
@@ -127,11 +131,11 @@ internal static class RequestBody
     {
         if (request.ContentLength > maxBytes)
         {
-            return (default, TooLarge(maxBytes));
+            return (default, CreateTooLargeProblem(maxBytes));
         }
 
         var isReserved = false;
-        while (await ReadSomeAsync(request) is { } read)
+        while (await ReadAvailableAsync(request) is { } read)
         {
             request.BodyReader.AdvanceTo(read.Buffer.Start, read.Buffer.End);
             if (read.Buffer.Length > maxBytes)
@@ -139,9 +143,9 @@ internal static class RequestBody
                 break;
             }
 
-            if (!isReserved && (request.ContentLength ?? read.Buffer.Length) > RequestMemory.SmallBodyBytes)
+            if (!isReserved && (request.ContentLength ?? read.Buffer.Length) > RequestMemoryLimiter.SmallBodyBytes)
             {
-                if (RequestMemory.Reserve(request.HttpContext, request.ContentLength ?? maxBytes) is { } busy)
+                if (RequestMemoryLimiter.Reserve(request.HttpContext, request.ContentLength ?? maxBytes) is { } busy)
                 {
                     return (default, busy);
                 }
@@ -155,11 +159,11 @@ internal static class RequestBody
             }
         }
 
-        return (default, TooLarge(maxBytes));
+        return (default, CreateTooLargeProblem(maxBytes));
     }
 
     /// <summary>What has come of the body; null when Kestrel finds it longer than its own limit.</summary>
-    private static async ValueTask<ReadResult?> ReadSomeAsync(HttpRequest request)
+    private static async ValueTask<ReadResult?> ReadAvailableAsync(HttpRequest request)
     {
         try
         {
@@ -169,17 +173,17 @@ internal static class RequestBody
         {
             return null;
         }
-        catch (Exception gone)
-            when (gone is OperationCanceledException or (IOException and not BadHttpRequestException))
+        catch (Exception exception)
+            when (exception is OperationCanceledException or (IOException and not BadHttpRequestException))
         {
             request.HttpContext.Abort(); // To Kestrel the end of a client is a failure of this program, unless it is told so.
             throw;
         }
     }
 
-    private static Problem TooLarge(int maxBytes) =>
+    private static Problem CreateTooLargeProblem(int maxBytes) =>
         new(StatusCodes.Status413PayloadTooLarge, "body-too-large", $"A body must be at most {maxBytes} bytes.");
 
-    private static Problem WrongType(string detail) =>
+    private static Problem CreateMediaTypeProblem(string detail) =>
         new(StatusCodes.Status415UnsupportedMediaType, "body-type", detail);
 }

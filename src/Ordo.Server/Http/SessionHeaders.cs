@@ -10,37 +10,37 @@ namespace Ordo.Server.Http;
 /// </summary>
 internal static class SessionHeaders
 {
-    public const string Session = "Ordo-Session";
-    public const string Request = "Ordo-Request";
+    public const string SessionId = "Ordo-Session";
+    public const string RequestNumber = "Ordo-Request";
     public const string LowestAwaited = "Ordo-Lowest-Awaited";
 
     /// <summary>False when they are there and make no sense.</summary>
-    public static bool TryRead(IHeaderDictionary headers, out SessionPlace? session, out Problem problem)
+    public static bool TryRead(IHeaderDictionary headers, out SessionRequestId? session, out Problem problem)
     {
         session = null;
         problem = default;
-        var (id, number, lowest) = (headers[Session], headers[Request], headers[LowestAwaited]);
+        var (id, number, lowest) = (headers[SessionId], headers[RequestNumber], headers[LowestAwaited]);
         if (id.Count + number.Count + lowest.Count == 0)
         {
             return true;
         }
 
         if (
-            !TryNumber(id, out var sessionId)
-            || !TryNumber(number, out var requestNumber)
-            || !TryNumber(lowest, out var lowestAwaited)
+            !TryParseNumber(id, out var sessionId)
+            || !TryParseNumber(number, out var requestNumber)
+            || !TryParseNumber(lowest, out var lowestAwaited)
         )
         {
             problem = Problem.Invalid(
-                $"{Session}, {Request} and {LowestAwaited} must be given together, each a whole number from 1 on."
+                $"{SessionId}, {RequestNumber} and {LowestAwaited} must be given together, each a whole number from 1 on."
             );
             return false;
         }
 
-        var request = new SessionPlace(sessionId, requestNumber, lowestAwaited);
-        if (request.Check() is { } wrong)
+        var request = new SessionRequestId(sessionId, requestNumber, lowestAwaited);
+        if (request.Validate() is { } error)
         {
-            problem = Problem.Invalid(wrong);
+            problem = Problem.Invalid(error);
             return false;
         }
 
@@ -48,7 +48,7 @@ internal static class SessionHeaders
         return true;
     }
 
-    private static bool TryNumber(StringValues header, out ulong number)
+    private static bool TryParseNumber(StringValues header, out ulong number)
     {
         number = 0;
         return header is [{ } text]

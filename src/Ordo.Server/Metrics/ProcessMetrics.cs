@@ -10,11 +10,11 @@ namespace Ordo.Server.Metrics;
 /// with a member inside takes those: this meter is for /metrics alone.</remarks>
 internal static class ProcessMetrics
 {
-    private static readonly Meter Meter = Create();
+    private static readonly Meter Meter = CreateMeter();
 
     public static string MeterName => Meter.Name;
 
-    private static Meter Create()
+    private static Meter CreateMeter()
     {
         var meter = new Meter("Ordo.Process");
         meter.CreateObservableCounter(
@@ -60,9 +60,9 @@ internal static class ProcessMetrics
             () =>
                 Enumerable
                     .Range(0, 3)
-                    .Select(g => new Measurement<int>(
-                        GC.CollectionCount(g),
-                        new KeyValuePair<string, object?>("generation", $"{g}")
+                    .Select(generation => new Measurement<int>(
+                        GC.CollectionCount(generation),
+                        new KeyValuePair<string, object?>("generation", $"{generation}")
                     )),
             description: "Collections since the process started."
         );

@@ -10,7 +10,7 @@ namespace Ordo.Server.Options;
 /// <param name="ApiPort">The port of REST, pages and metrics.</param>
 /// <param name="PeerPort">The port where the other members connect.</param>
 /// <param name="Data">The directory of its data; a relative one stands beside <c>ordo.json</c>.</param>
-public sealed record MemberEntry(int Id, string Address, int ApiPort, int PeerPort, string Data);
+public sealed record ClusterFileMember(int Id, string Address, int ApiPort, int PeerPort, string Data);
 
 /// <summary>The members of a cluster and where they are: the section <c>cluster</c> of an <c>ordo.json</c>.</summary>
 /// <remarks><c>ordo up</c> creates it, every <c>ordo serve</c> reads it.</remarks>
@@ -32,12 +32,12 @@ internal sealed class ClusterFile
     private const int PortsPerMember = 10;
     private const int PeerPortOffset = 2; // + 1 is kept for the ZooKeeper face.
     private const int MaxPort = 65_535;
-    private static readonly string[] Keys = ["id", "address", "apiPort", "peerPort", "data"];
+    private static readonly string[] MemberKeys = ["id", "address", "apiPort", "peerPort", "data"];
 
-    private ClusterFile(IReadOnlyList<MemberEntry> members) => Members = members;
+    private ClusterFile(IReadOnlyList<ClusterFileMember> members) => Members = members;
 
     /// <summary>The members, by number.</summary>
-    public IReadOnlyList<MemberEntry> Members { get; }
+    public IReadOnlyList<ClusterFileMember> Members { get; }
 
     /// <summary>
     /// A new cluster; member i has the API port <paramref name="basePort"/> + 10·i, and the peer port two above it.
@@ -45,24 +45,24 @@ internal sealed class ClusterFile
     /// <exception cref="ConfigurationException">
     /// There are too few or too many members, or the ports do not fit below 65536.
     /// </exception>
-    public static ClusterFile Create(int members, int basePort = DefaultBasePort, string address = "127.0.0.1")
+    public static ClusterFile Create(int memberCount, int basePort = DefaultBasePort, string address = "127.0.0.1")
     {
-        if (members is < 1 or > MaxMembers)
+        if (memberCount is < 1 or > MaxMembers)
         {
-            throw new ConfigurationException($"The number of members is {members}; allowed: 1 to {MaxMembers}.");
+            throw new ConfigurationException($"The number of members is {memberCount}; allowed: 1 to {MaxMembers}.");
         }
 
-        var highest = MaxPort - (PortsPerMember * (members + 1));
-        if (basePort < 1 || basePort > highest)
+        var maxBasePort = MaxPort - (PortsPerMember * (memberCount + 1));
+        if (basePort < 1 || basePort > maxBasePort)
         {
             throw new ConfigurationException(
-                $"The base port is {basePort}; allowed: 1 to {highest} for {members} members."
+                $"The base port is {basePort}; allowed: 1 to {maxBasePort} for {memberCount} members."
             );
         }
 
-        return new ClusterFile([.. Enumerable.Range(1, members).Select(EntryOf)]);
+        return new ClusterFile([.. Enumerable.Range(1, memberCount).Select(CreateMember)]);
 
-        MemberEntry EntryOf(int id) =>
+        ClusterFileMember CreateMember(int id) =>
             new(
                 id,
                 address,
@@ -81,20 +81,20 @@ internal sealed class ClusterFile
     /// <summary>Writes the file whole: a crash leaves either the old one or this one.</summary>
     /// <remarks>On return its bytes are on the disk; its name is when the caller has flushed the directory.</remarks>
     /// <exception cref="IOException">The directory does not exist or cannot be written.</exception>
-    /// <param name="etcd">The servers of the etcd that orders; null when the members do that.</param>
-    public void Save(string path, string? etcd = null)
+    /// <param name="etcdServers">The servers of the etcd that orders; null when the members do that.</param>
+    public void Save(string path, string? etcdServers = null)
     {
-        var fresh = path + ".new";
-        using (var file = File.Create(fresh))
+        var tempPath = path + ".new";
+        using (var file = File.Create(tempPath))
         {
             using var writer = new Utf8JsonWriter(file, new JsonWriterOptions { Indented = true });
-            object content = etcd is null
+            object content = etcdServers is null
                 ? new { cluster = new { members = Members } }
                 : new
                 {
                     cluster = new { name = Guid.NewGuid(), members = Members },
                     order = "etcd",
-                    etcd = new { servers = etcd, prefix = new EtcdOptions([]).Prefix },
+                    etcd = new { servers = etcdServers, prefix = new EtcdOptions([]).Prefix },
                 }; // The name makes its id.
             JsonSerializer.Serialize(writer, content, JsonSerializerOptions.Web);
             writer.Flush();
@@ -102,68 +102,71 @@ internal sealed class ClusterFile
             file.Flush(flushToDisk: true);
         }
 
-        File.Move(fresh, path, overwrite: true);
+        File.Move(tempPath, path, overwrite: true);
     }
 
     /// <summary>The directory of one member's data, made absolute as seen from the file.</summary>
-    public static string DataDirectory(string path, MemberEntry member) =>
+    public static string GetDataDirectory(string path, ClusterFileMember member) =>
         Path.GetFullPath(member.Data, Path.GetDirectoryName(Path.GetFullPath(path))!);
 
     /// <summary>Whether a key of the configuration is the list, or a value of one of its members.</summary>
-    internal static bool HasKey(string key) =>
+    internal static bool IsMemberKey(string key) =>
         key.Equals(MembersKey, StringComparison.OrdinalIgnoreCase)
         || (
             key.StartsWith(MembersKey + ":", StringComparison.OrdinalIgnoreCase)
             && key.Split(':') is [_, _, _, var value]
-            && Keys.Contains(value, StringComparer.OrdinalIgnoreCase)
+            && MemberKeys.Contains(value, StringComparer.OrdinalIgnoreCase)
         );
 
     /// <summary>The peer port of a member that is given none.</summary>
-    internal static int PeerPortOf(int id) => DefaultBasePort + (PortsPerMember * id) + PeerPortOffset;
+    internal static int GetDefaultPeerPort(int id) => DefaultBasePort + (PortsPerMember * id) + PeerPortOffset;
 
-    internal static ClusterFile From(IConfiguration values, Wrong wrong) =>
+    internal static ClusterFile From(IConfiguration values, SettingErrorFactory createError) =>
         From(
             [
                 .. values
                     .GetSection(MembersKey)
                     .GetChildren()
-                    .Select(member => new MemberTexts($"{MembersKey}:{member.Key}", key => member[key])),
+                    .Select(member => new RawMember($"{MembersKey}:{member.Key}", key => member[key])),
             ],
             embedded: false,
-            wrong
+            createError
         );
 
-    internal static ClusterFile From(IReadOnlyList<MemberTexts> members, bool embedded, Wrong wrong)
+    internal static ClusterFile From(IReadOnlyList<RawMember> members, bool embedded, SettingErrorFactory createError)
     {
         // A member inside a program may have no API port, and one that is alone needs no port at all: 0 stands for
         // none.
-        var least = (Api: embedded ? 0 : 1, Peer: embedded && members.Count == 1 ? 0 : 1);
-        var entries = members.Select(member => Read(member, least, wrong)).OrderBy(member => member.Id).ToList();
+        var minPorts = (Api: embedded ? 0 : 1, Peer: embedded && members.Count == 1 ? 0 : 1);
+        var entries = members
+            .Select(member => ParseMember(member, minPorts, createError))
+            .OrderBy(member => member.Id)
+            .ToList();
         if (entries.Count is < 1 or > MaxMembers)
         {
-            throw wrong(
+            throw createError(
                 MembersKey,
                 entries.Count == 0 ? null : $"a list of {entries.Count}",
                 $"1 to {MaxMembers} members, each with id, address, apiPort, peerPort and data"
             );
         }
 
-        if (entries.GroupBy(member => member.Id).FirstOrDefault(same => same.Count() > 1) is { } twice)
+        if (entries.GroupBy(member => member.Id).FirstOrDefault(group => group.Count() > 1) is { } duplicateId)
         {
-            throw wrong(MembersKey, $"a list with id {twice.Key} twice", "each id once");
+            throw createError(MembersKey, $"a list with id {duplicateId.Key} twice", "each id once");
         }
 
         var ports = entries.SelectMany(member =>
             new[] { (member.Address, Port: member.ApiPort), (member.Address, Port: member.PeerPort) }
         );
         if (
-            ports.Where(port => port.Port > 0).GroupBy(port => port).FirstOrDefault(same => same.Count() > 1) is
-            { } taken
+            ports.Where(port => port.Port > 0).GroupBy(port => port).FirstOrDefault(group => group.Count() > 1) is
+            { } duplicatePort
         )
         {
-            throw wrong(
+            throw createError(
                 MembersKey,
-                $"a list with {taken.Key.Address}:{taken.Key.Port} twice",
+                $"a list with {duplicatePort.Key.Address}:{duplicatePort.Key.Port} twice",
                 "each address and port once"
             );
         }
@@ -171,31 +174,40 @@ internal sealed class ClusterFile
         return new ClusterFile(entries);
     }
 
-    private static MemberEntry Read(MemberTexts member, (int Api, int Peer) least, Wrong wrong)
+    private static ClusterFileMember ParseMember(
+        RawMember member,
+        (int Api, int Peer) minPorts,
+        SettingErrorFactory createError
+    )
     {
-        var id = Number("id", 1, MaxMembers, "a number from 1 to 255");
-        return new MemberEntry(
+        var id = ReadNumber("id", 1, MaxMembers, "a number from 1 to 255");
+        return new ClusterFileMember(
             id,
-            Text("address", "a host name or an IP address"),
-            Port("apiPort", least.Api),
-            Port("peerPort", least.Peer),
-            Text("data", "a directory")
+            ReadText("address", "a host name or an IP address"),
+            ReadPort("apiPort", minPorts.Api),
+            ReadPort("peerPort", minPorts.Peer),
+            ReadText("data", "a directory")
         );
 
-        int Port(string key, int min) =>
-            Number(key, min, MaxPort, min == 0 ? "a port from 1 to 65535, or 0 for none" : "a port from 1 to 65535");
+        int ReadPort(string key, int min) =>
+            ReadNumber(
+                key,
+                min,
+                MaxPort,
+                min == 0 ? "a port from 1 to 65535, or 0 for none" : "a port from 1 to 65535"
+            );
 
-        int Number(string key, int min, int max, string allowed) =>
-            int.TryParse(member.Value(key), out var value) && value >= min && value <= max
+        int ReadNumber(string key, int min, int max, string allowed) =>
+            int.TryParse(member.GetValue(key), out var value) && value >= min && value <= max
                 ? value
-                : throw wrong($"{member.At}:{key}", member.Value(key), allowed);
+                : throw createError($"{member.KeyPrefix}:{key}", member.GetValue(key), allowed);
 
-        string Text(string key, string allowed) =>
-            member.Value(key) is { } value && !string.IsNullOrWhiteSpace(value)
+        string ReadText(string key, string allowed) =>
+            member.GetValue(key) is { } value && !string.IsNullOrWhiteSpace(value)
                 ? value
-                : throw wrong($"{member.At}:{key}", member.Value(key), allowed);
+                : throw createError($"{member.KeyPrefix}:{key}", member.GetValue(key), allowed);
     }
 
     /// <summary>The values of a member as they were written, by their keys, and where they stand.</summary>
-    internal sealed record MemberTexts(string At, Func<string, string?> Value);
+    internal sealed record RawMember(string KeyPrefix, Func<string, string?> GetValue);
 }

@@ -18,7 +18,7 @@ public sealed record OrdoMemberOptions : MemberSettings
     /// <summary>
     /// Which of <see cref="Members"/> this program runs (<c>member</c>); it need not be set for a cluster of one.
     /// </summary>
-    public int Member { get; set; }
+    public int MemberId { get; set; }
 
     /// <summary>
     /// All members of the cluster, the same list in every program (<c>cluster:members</c>); empty for a cluster of one.
@@ -26,7 +26,7 @@ public sealed record OrdoMemberOptions : MemberSettings
     /// <remarks>The configuration may leave out <c>peerPort</c> (7402 + 10·id), <c>apiPort</c> (none) and <c>data</c>
     /// (<c>ordo-data/member-ID</c>). Several members open their peer ports, and the API ports that their entries
     /// name.</remarks>
-    public IList<MemberEntry> Members { get; init; } = [];
+    public IList<ClusterFileMember> Members { get; init; } = [];
 
     /// <summary>
     /// The directory of this member's data (<c>data</c>): by default that of its entry, or <c>ordo-data/member-ID</c>.
@@ -60,7 +60,7 @@ public sealed record OrdoMemberOptions : MemberSettings
 
     /// <summary>Where the ports listen (<c>listen</c>): an IP address, a host name or <c>*</c> for all.</summary>
     /// <remarks>Default empty: at the member's address, 127.0.0.1 for a cluster of one.</remarks>
-    public string Listen { get; set; } = "";
+    public string ListenAddress { get; set; } = "";
 
     /// <summary>
     /// How long one call of <c>IOrdoClient</c> tries, with repeats (<c>timeout</c>): 10 ms to 10 minutes; default 10 s.
@@ -70,7 +70,7 @@ public sealed record OrdoMemberOptions : MemberSettings
     /// <summary>
     /// How long a request to the API port waits (<c>requests:deadlineMs</c>): 100 ms to 10 minutes; default 5 s.
     /// </summary>
-    public TimeSpan Deadline { get; set; } = TimeSpan.FromSeconds(5);
+    public TimeSpan RequestDeadline { get; set; } = TimeSpan.FromSeconds(5);
 
     /// <summary>
     /// The longest body of a request in bytes (<c>requests:maxBodyBytes</c>): 1 KiB to 1 MiB; default 64 KiB.
@@ -108,16 +108,16 @@ public sealed record OrdoMemberOptions : MemberSettings
     internal ServerCertificate? Certificate { get; set; }
 
     /// <summary>The token of the first admin of a new cluster; empty for none.</summary>
-    internal string FirstAdmin { get; set; } = "";
+    internal string FirstAdminToken { get; set; } = "";
 
     /// <summary>Whether a new cluster may listen to others without TLS and users.</summary>
     internal bool Insecure { get; set; }
 
     /// <summary>Where a collector of OpenTelemetry takes metrics and traces; empty for none.</summary>
-    internal string Otlp { get; set; } = "";
+    internal string OtlpEndpoint { get; set; } = "";
 
     /// <summary>What orders the commands: <c>members</c>, or <c>etcd</c>.</summary>
-    internal string Order { get; set; } = "members";
+    internal string Backend { get; set; } = "members";
 
     internal EtcdOptions Etcd { get; set; } = new([]);
 
@@ -131,13 +131,13 @@ public sealed record OrdoMemberOptions : MemberSettings
     /// </summary>
     internal string SettingPrefix { get; init; } = "--";
 
-    internal MemberEntry Self => Members.Single(member => member.Id == Member);
+    internal ClusterFileMember Self => Members.Single(member => member.Id == MemberId);
 }
 
 /// <summary>Where a member's certificate is; empty texts are none.</summary>
 /// <param name="Certificate">A file in PEM: the certificate, and behind it those between it and its root.</param>
 /// <param name="Key">A file in PEM: its private key, without a password.</param>
-/// <param name="Authority">
+/// <param name="Ca">
 /// A file in PEM: the roots of the authority that certifies members and clients; empty for none.
 /// </param>
-internal sealed record TlsFiles(string Certificate, string Key, string Authority);
+internal sealed record TlsFiles(string Certificate, string Key, string Ca);

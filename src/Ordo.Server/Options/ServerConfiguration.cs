@@ -7,8 +7,8 @@ namespace Ordo.Server.Options;
 /// <summary>One effective value and where it comes from.</summary>
 /// <param name="Key">The key, with <c>:</c> between its parts.</param>
 /// <param name="Value">The value.</param>
-/// <param name="Origin">default, file, environment or command line.</param>
-internal sealed record EffectiveValue(string Key, string Value, string Origin);
+/// <param name="Source">default, file, environment or command line.</param>
+internal sealed record EffectiveValue(string Key, string Value, string Source);
 
 /// <summary>
 /// The configuration of one member: everything is checked before anything is used, and each value knows its origin.
@@ -26,9 +26,9 @@ internal sealed class ServerConfiguration
     private ServerConfiguration(IConfigurationRoot root, string? path)
     {
         (_root, _path) = (root, path);
-        RefuseUnknownKeys();
-        Settings.Read(root, Settings.All, new OrdoMemberOptions(), Wrong);
-        Cluster = ClusterFile.From(root, Wrong);
+        RejectUnknownKeys();
+        Settings.Bind(root, Settings.All, new OrdoMemberOptions(), CreateSettingError);
+        Cluster = ClusterFile.From(root, CreateSettingError);
     }
 
     /// <summary>The members.</summary>
@@ -42,70 +42,72 @@ internal sealed class ServerConfiguration
     /// <param name="commandLine">What the command line says, by key; it wins over everything else.</param>
     /// <exception cref="ConfigurationException">The file cannot be read, or a value is not allowed.</exception>
     public static ServerConfiguration Read(string? path, IEnumerable<KeyValuePair<string, string?>> commandLine) =>
-        Build(FromFile(path).AddEnvironmentVariables(EnvironmentPrefix).AddInMemoryCollection(commandLine), path);
+        Build(CreateBuilder(path).AddEnvironmentVariables(EnvironmentPrefix).AddInMemoryCollection(commandLine), path);
 
     /// <summary>The typed options of this process's member.</summary>
     /// <exception cref="ConfigurationException">No member is chosen, or values do not fit together.</exception>
     public OrdoMemberOptions ToOptions()
     {
         var options = new OrdoMemberOptions { Bootstrap = false, Members = [.. Cluster.Members] };
-        Settings.Read(_root, Settings.All, options, Wrong);
-        if (options.Member == 0)
+        Settings.Bind(_root, Settings.All, options, CreateSettingError);
+        if (options.MemberId == 0)
         {
             throw new ConfigurationException(
                 $"No member is chosen: give --member: one of {string.Join(", ", Cluster.Members.Select(member => member.Id))}."
             );
         }
 
-        Settings.CheckTogether(options, Wrong);
+        Settings.ValidateCombination(options, CreateSettingError);
         options.Tls = new TlsFiles(
-            FullPathOf(options.Tls.Certificate),
-            FullPathOf(options.Tls.Key),
-            FullPathOf(options.Tls.Authority)
+            ResolvePath(options.Tls.Certificate),
+            ResolvePath(options.Tls.Key),
+            ResolvePath(options.Tls.Ca)
         );
         options.DataDirectory =
             options.DataDirectory.Length > 0
-                ? FullPathOf(options.DataDirectory)
-                : ClusterFile.DataDirectory(_path ?? ClusterFile.FileName, options.Self);
+                ? ResolvePath(options.DataDirectory)
+                : ClusterFile.GetDataDirectory(_path ?? ClusterFile.FileName, options.Self);
         return options;
 
-        static string FullPathOf(string path) => path.Length == 0 ? "" : Path.GetFullPath(path);
+        static string ResolvePath(string path) => path.Length == 0 ? "" : Path.GetFullPath(path);
     }
 
     /// <summary>Every effective value and its origin, as <c>--print-config</c> shows them.</summary>
     /// <exception cref="ConfigurationException">No member is chosen, or values do not fit together.</exception>
-    public IReadOnlyList<EffectiveValue> Effective()
+    public IReadOnlyList<EffectiveValue> GetEffectiveValues()
     {
         var options = ToOptions();
-        return [.. Settings.All.Select(setting => ValueOf(setting, options)), .. MembersInOrder()];
+        return [.. Settings.All.Select(setting => GetEffectiveValue(setting, options)), .. GetMemberValues()];
     }
 
-    internal static ServerConfiguration ReadFile(string path) => Build(FromFile(path), path);
+    internal static ServerConfiguration ReadFile(string path) => Build(CreateBuilder(path), path);
 
     /// <summary>
     /// Where the member's own entry fills a gap, the entry is what counts, and it stands in the list of members.
     /// </summary>
-    private EffectiveValue ValueOf(Setting setting, OrdoMemberOptions options)
+    private EffectiveValue GetEffectiveValue(Setting setting, OrdoMemberOptions options)
     {
-        var isFilled =
-            (setting == Settings.Data || setting == Settings.Listen) && string.IsNullOrEmpty(_root[setting.Key]);
-        var value = isFilled && setting == Settings.Listen ? options.Self.Address : setting.Of(options);
+        var isFromMemberList =
+            (setting == Settings.DataDirectory || setting == Settings.ListenAddress)
+            && string.IsNullOrEmpty(_root[setting.Key]);
+        var value =
+            isFromMemberList && setting == Settings.ListenAddress ? options.Self.Address : setting.GetValue(options);
         value =
-            (setting == Settings.FirstAdmin || setting == Settings.EtcdUser) && value.Length > 0
+            (setting == Settings.FirstAdminToken || setting == Settings.EtcdUser) && value.Length > 0
                 ? "(set, and not shown)"
                 : value;
-        return new EffectiveValue(setting.Key, value, isFilled ? "list of members" : OriginOf(setting.Key));
+        return new EffectiveValue(setting.Key, value, isFromMemberList ? "list of members" : GetSource(setting.Key));
     }
 
-    private IEnumerable<EffectiveValue> MembersInOrder() =>
+    private IEnumerable<EffectiveValue> GetMemberValues() =>
         _root
             .GetSection(ClusterFile.MembersKey)
             .AsEnumerable()
             .Where(pair => pair.Value is not null)
             .OrderBy(pair => pair.Key, StringComparer.Ordinal)
-            .Select(pair => new EffectiveValue(pair.Key, pair.Value!, OriginOf(pair.Key)));
+            .Select(pair => new EffectiveValue(pair.Key, pair.Value!, GetSource(pair.Key)));
 
-    private static IConfigurationBuilder FromFile(string? path)
+    private static IConfigurationBuilder CreateBuilder(string? path)
     {
         var builder = new ConfigurationBuilder();
         return path is null
@@ -141,33 +143,33 @@ internal sealed class ServerConfiguration
         }
     }
 
-    private void RefuseUnknownKeys()
+    private void RejectUnknownKeys()
     {
         foreach (
             var provider in _root.Providers.Where(provider => provider is not EnvironmentVariablesConfigurationProvider)
         )
         {
-            if (KeysOf(provider, null).FirstOrDefault(key => !Settings.IsKnown(key, Settings.All)) is { } unknown)
+            if (GetLeafKeys(provider, null).FirstOrDefault(key => !Settings.IsKnown(key, Settings.All)) is { } unknown)
             {
-                throw Settings.Unknown(unknown, _root[unknown], Settings.All, Wrong);
+                throw Settings.CreateUnknownKeyError(unknown, _root[unknown], Settings.All, CreateSettingError);
             }
         }
     }
 
-    private static IEnumerable<string> KeysOf(IConfigurationProvider provider, string? parent) =>
+    private static IEnumerable<string> GetLeafKeys(IConfigurationProvider provider, string? parent) =>
         provider
             .GetChildKeys([], parent)
             .Distinct(StringComparer.OrdinalIgnoreCase)
             .SelectMany(child =>
             {
                 var key = parent is null ? child : $"{parent}:{child}";
-                return KeysOf(provider, key).DefaultIfEmpty(key);
+                return GetLeafKeys(provider, key).DefaultIfEmpty(key);
             });
 
-    private ConfigurationException Wrong(string key, string? value, string allowed) =>
-        new($"{key} is {(value is null ? "not set" : $"'{value}' ({OriginOf(key)})")}; allowed: {allowed}.");
+    private ConfigurationException CreateSettingError(string key, string? value, string allowed) =>
+        new($"{key} is {(value is null ? "not set" : $"'{value}' ({GetSource(key)})")}; allowed: {allowed}.");
 
-    private string OriginOf(string key) =>
+    private string GetSource(string key) =>
         _root.Providers.LastOrDefault(provider =>
             provider.TryGet(key, out _) || provider.GetChildKeys([], key).Any()
         ) switch

@@ -3,75 +3,75 @@ namespace Ordo.Server.Options;
 /// <summary>
 /// Says what is wrong with a value: its key, the value or null when it is not set, and what is allowed.
 /// </summary>
-internal delegate ConfigurationException Wrong(string key, string? value, string allowed);
+internal delegate ConfigurationException SettingErrorFactory(string key, string? value, string allowed);
 
 /// <summary>One key of the configuration: which values are allowed, and where it stands in the options.</summary>
 internal sealed record Setting(
     string Key,
-    string Allowed,
-    string What,
-    Predicate<string> IsAllowed,
-    Func<OrdoMemberOptions, string> Of,
-    Action<OrdoMemberOptions, string> Set
+    string AllowedValues,
+    string Description,
+    Predicate<string> IsValid,
+    Func<OrdoMemberOptions, string> GetValue,
+    Action<OrdoMemberOptions, string> SetValue
 )
 {
-    public static Setting Number(
+    public static Setting ForNumber(
         string key,
         long min,
         long max,
         string unit,
-        string what,
-        Func<OrdoMemberOptions, long> of,
-        Action<OrdoMemberOptions, long> set
+        string description,
+        Func<OrdoMemberOptions, long> getValue,
+        Action<OrdoMemberOptions, long> setValue
     ) =>
         new(
             key,
             $"{min} to {max} {unit}",
-            what,
+            description,
             value => long.TryParse(value, out var number) && number >= min && number <= max,
-            options => $"{of(options)}",
-            (options, value) => set(options, long.Parse(value))
+            options => $"{getValue(options)}",
+            (options, value) => setValue(options, long.Parse(value))
         );
 
-    public static Setting Milliseconds(
+    public static Setting ForMilliseconds(
         string key,
         long min,
         long max,
-        string what,
-        Func<OrdoMemberOptions, TimeSpan> of,
-        Action<OrdoMemberOptions, TimeSpan> set
+        string description,
+        Func<OrdoMemberOptions, TimeSpan> getValue,
+        Action<OrdoMemberOptions, TimeSpan> setValue
     ) =>
-        Number(
+        ForNumber(
             key,
             min,
             max,
             "milliseconds",
-            what,
-            options => (long)of(options).TotalMilliseconds,
-            (options, value) => set(options, TimeSpan.FromMilliseconds(value))
+            description,
+            options => (long)getValue(options).TotalMilliseconds,
+            (options, value) => setValue(options, TimeSpan.FromMilliseconds(value))
         );
 
-    public static Setting Word(
+    public static Setting ForChoice(
         string key,
-        string[] words,
-        string what,
-        Func<OrdoMemberOptions, string> of,
-        Action<OrdoMemberOptions, string> set
+        string[] choices,
+        string description,
+        Func<OrdoMemberOptions, string> getValue,
+        Action<OrdoMemberOptions, string> setValue
     ) =>
         new(
             key,
-            string.Join(", ", words),
-            what,
-            value => words.Contains(value, StringComparer.OrdinalIgnoreCase),
-            of,
-            set
+            string.Join(", ", choices),
+            description,
+            value => choices.Contains(value, StringComparer.OrdinalIgnoreCase),
+            getValue,
+            setValue
         );
 
-    public static Setting Text(
+    public static Setting ForText(
         string key,
         string allowed,
-        string what,
-        Func<OrdoMemberOptions, string> of,
-        Action<OrdoMemberOptions, string> set
-    ) => new(key, allowed, what, _ => true, of, set);
+        string description,
+        Func<OrdoMemberOptions, string> getValue,
+        Action<OrdoMemberOptions, string> setValue
+    ) => new(key, allowed, description, _ => true, getValue, setValue);
 }

@@ -9,17 +9,17 @@ namespace Ordo.Server.Options;
 /// </summary>
 internal static class Settings
 {
-    public static readonly Setting Member = Setting.Number(
+    public static readonly Setting MemberId = Setting.ForNumber(
         "member",
         0,
         255,
         "(the id of one of the members)",
         "Which member this process is.",
-        o => o.Member,
-        (o, value) => o.Member = (int)value
+        o => o.MemberId,
+        (o, value) => o.MemberId = (int)value
     );
 
-    public static readonly Setting Data = Setting.Text(
+    public static readonly Setting DataDirectory = Setting.ForText(
         "data",
         "a directory",
         "This member's data, instead of the directory in the list of members.",
@@ -27,15 +27,15 @@ internal static class Settings
         (o, value) => o.DataDirectory = value
     );
 
-    public static readonly Setting Listen = Setting.Text(
+    public static readonly Setting ListenAddress = Setting.ForText(
         "listen",
         "an IP address, or * for all",
         "Where this member listens, instead of its address in the list of members.",
-        o => o.Listen,
-        (o, value) => o.Listen = value
+        o => o.ListenAddress,
+        (o, value) => o.ListenAddress = value
     );
 
-    public static readonly Setting AllowedHosts = Setting.Text(
+    public static readonly Setting AllowedHosts = Setting.ForText(
         "http:allowedHosts",
         "host names without a port, *.domain or *, separated by commas",
         "The additional names by which HTTP clients may reach the API port.",
@@ -43,10 +43,10 @@ internal static class Settings
         (o, value) => o.AllowedHosts = value
     ) with
     {
-        IsAllowed = value => BrowserPolicy.SplitList(value).All(BrowserPolicy.IsHostEntry),
+        IsValid = value => BrowserPolicy.SplitList(value).All(BrowserPolicy.IsHostEntry),
     };
 
-    public static readonly Setting AllowedOrigins = Setting.Text(
+    public static readonly Setting AllowedOrigins = Setting.ForText(
         "http:allowedOrigins",
         "origins such as https://app.example.com (no path, no default port) or *, separated by commas",
         "The origins of web pages that may call the API port.",
@@ -54,10 +54,10 @@ internal static class Settings
         (o, value) => o.AllowedOrigins = value
     ) with
     {
-        IsAllowed = value => BrowserPolicy.SplitList(value).All(BrowserPolicy.IsOriginEntry),
+        IsValid = value => BrowserPolicy.SplitList(value).All(BrowserPolicy.IsOriginEntry),
     };
 
-    public static readonly Setting TlsCertificate = Setting.Text(
+    public static readonly Setting TlsCertificate = Setting.ForText(
         "tls:certificate",
         "a file in PEM",
         "The certificate of the API port, followed by those between it and its root; none for cleartext.",
@@ -65,7 +65,7 @@ internal static class Settings
         (o, value) => o.Tls = o.Tls with { Certificate = value }
     );
 
-    public static readonly Setting TlsKey = Setting.Text(
+    public static readonly Setting TlsKey = Setting.ForText(
         "tls:key",
         "a file in PEM",
         "The private key of the certificate, without a password.",
@@ -73,26 +73,26 @@ internal static class Settings
         (o, value) => o.Tls = o.Tls with { Key = value }
     );
 
-    public static readonly Setting TlsAuthority = Setting.Text(
+    public static readonly Setting TlsCa = Setting.ForText(
         "tls:authority",
         "a file in PEM",
         "The roots of the authority that certifies members: with it they speak TLS to each other.",
-        o => o.Tls.Authority,
-        (o, value) => o.Tls = o.Tls with { Authority = value }
+        o => o.Tls.Ca,
+        (o, value) => o.Tls = o.Tls with { Ca = value }
     );
 
-    public static readonly Setting FirstAdmin = Setting.Text(
+    public static readonly Setting FirstAdminToken = Setting.ForText(
         "access:admin",
         "a token of 20 characters or more",
         "The token of the user admin, whom a new cluster begins with; the same for all members.",
-        o => o.FirstAdmin,
-        (o, value) => o.FirstAdmin = value
+        o => o.FirstAdminToken,
+        (o, value) => o.FirstAdminToken = value
     ) with
     {
-        IsAllowed = value => value.Length is 0 or >= 20,
+        IsValid = value => value.Length is 0 or >= 20,
     };
 
-    public static readonly Setting Insecure = Setting.Word(
+    public static readonly Setting Insecure = Setting.ForChoice(
         "insecure",
         ["true", "false"],
         "Whether a new cluster may listen at other addresses than loopback without TLS and an admin.",
@@ -100,28 +100,28 @@ internal static class Settings
         (o, value) => o.Insecure = bool.Parse(value)
     );
 
-    private static readonly Setting Otlp = Setting.Text(
+    private static readonly Setting OtlpEndpoint = Setting.ForText(
         "telemetry:otlp",
         "a URL with http or https",
         "Where a collector of OpenTelemetry takes metrics and traces.",
-        o => o.Otlp,
-        (o, value) => o.Otlp = value
+        o => o.OtlpEndpoint,
+        (o, value) => o.OtlpEndpoint = value
     ) with
     {
-        IsAllowed = value =>
+        IsValid = value =>
             value.Length == 0
             || (Uri.TryCreate(value, UriKind.Absolute, out var url) && url.Scheme is "http" or "https"),
     };
 
-    public static readonly Setting Order = Setting.Word(
+    public static readonly Setting Backend = Setting.ForChoice(
         "order",
         ["members", "etcd"],
         "Who orders the commands: the members themselves, or an etcd that is there.",
-        o => o.Order,
-        (o, value) => o.Order = value
+        o => o.Backend,
+        (o, value) => o.Backend = value
     );
 
-    public static readonly Setting EtcdServers = Setting.Text(
+    public static readonly Setting EtcdServers = Setting.ForText(
         "etcd:servers",
         "host:port, and others behind commas",
         "The members of the etcd that orders.",
@@ -133,11 +133,13 @@ internal static class Settings
             }
     ) with
     {
-        IsAllowed = value =>
-            value.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries).All(IsServer),
+        IsValid = value =>
+            value
+                .Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
+                .All(IsValidEtcdServer),
     };
 
-    public static readonly Setting EtcdPrefix = Setting.Text(
+    public static readonly Setting EtcdPrefix = Setting.ForText(
         "etcd:prefix",
         "a text that ends with /, without /log/",
         "What the keys of this cluster begin with; each cluster on one etcd needs its own.",
@@ -145,10 +147,10 @@ internal static class Settings
         (o, value) => o.Etcd = o.Etcd with { Prefix = value }
     ) with
     {
-        IsAllowed = value => value.EndsWith('/') && !value.Contains("/log/", StringComparison.Ordinal), // That may be the log of another cluster.
+        IsValid = value => value.EndsWith('/') && !value.Contains("/log/", StringComparison.Ordinal), // That may be the log of another cluster.
     };
 
-    public static readonly Setting EtcdUser = Setting.Text(
+    public static readonly Setting EtcdUser = Setting.ForText(
         "etcd:user",
         "name:password",
         "The user of etcd; none where it asks for none.",
@@ -156,10 +158,10 @@ internal static class Settings
         (o, value) => o.Etcd = o.Etcd with { User = value }
     ) with
     {
-        IsAllowed = value => value.Length == 0 || value.IndexOf(':', StringComparison.Ordinal) > 0,
+        IsValid = value => value.Length == 0 || value.IndexOf(':', StringComparison.Ordinal) > 0,
     };
 
-    private static readonly Setting EtcdInsecure = Setting.Word(
+    private static readonly Setting EtcdInsecure = Setting.ForChoice(
         "etcd:insecure",
         ["true", "false"],
         "Whether an etcd on another machine may be reached without TLS although credentials are set.",
@@ -167,7 +169,7 @@ internal static class Settings
         (o, value) => o.EtcdInsecure = bool.Parse(value)
     );
 
-    private static readonly Setting ElectionTimeoutMin = Setting.Milliseconds(
+    private static readonly Setting ElectionTimeoutMin = Setting.ForMilliseconds(
         "election:timeoutMinMs",
         20,
         60_000,
@@ -176,7 +178,7 @@ internal static class Settings
         (o, value) => o.ElectionTimeoutMin = value
     );
 
-    private static readonly Setting ElectionTimeoutMax = Setting.Milliseconds(
+    private static readonly Setting ElectionTimeoutMax = Setting.ForMilliseconds(
         "election:timeoutMaxMs",
         20,
         120_000,
@@ -185,16 +187,16 @@ internal static class Settings
         (o, value) => o.ElectionTimeoutMax = value
     );
 
-    private static readonly Setting Heartbeat = Setting.Milliseconds(
+    private static readonly Setting HeartbeatInterval = Setting.ForMilliseconds(
         "election:heartbeatMs",
         1,
         30_000,
         "How often a leader shows that it lives.",
-        o => o.Heartbeat,
-        (o, value) => o.Heartbeat = value
+        o => o.HeartbeatInterval,
+        (o, value) => o.HeartbeatInterval = value
     );
 
-    private static readonly Setting LogLevel = Setting.Word(
+    private static readonly Setting LogLevel = Setting.ForChoice(
         "log:level",
         ["Trace", "Debug", "Information", "Warning", "Error", "None"],
         "The least important lines that are logged.",
@@ -204,23 +206,23 @@ internal static class Settings
 
     public static readonly IReadOnlyList<Setting> All =
     [
-        Member,
-        Data,
-        Setting.Word(
+        MemberId,
+        DataDirectory,
+        Setting.ForChoice(
             "bootstrap",
             ["true", "false"],
             "Whether an empty data directory may bootstrap a new cluster. Use it for the first start only.",
             o => o.Bootstrap ? "true" : "false",
             (o, value) => o.Bootstrap = bool.Parse(value)
         ),
-        Setting.Text(
+        Setting.ForText(
             "cluster:name",
             "any text",
             "Stands for a new cluster, so that a majority of its members can begin; the same for all.",
             o => o.ClusterName,
             (o, value) => o.ClusterName = value
         ),
-        Setting.Milliseconds(
+        Setting.ForMilliseconds(
             "cluster:discoveryMs",
             0,
             600_000,
@@ -228,48 +230,48 @@ internal static class Settings
             o => o.DiscoveryPeriod,
             (o, value) => o.DiscoveryPeriod = value
         ),
-        Order,
+        Backend,
         EtcdServers,
         EtcdPrefix,
-        Setting.Number(
+        Setting.ForNumber(
             "etcd:maxBytes",
             16 * 1024 * 1024,
             1L << 40,
             "bytes",
             "How much etcd may hold before commands are refused.",
-            o => o.Etcd.MostBytes,
-            (o, value) => o.Etcd = o.Etcd with { MostBytes = value }
+            o => o.Etcd.MaxBytes,
+            (o, value) => o.Etcd = o.Etcd with { MaxBytes = value }
         ),
         EtcdUser,
-        Setting.Text(
+        Setting.ForText(
             "etcd:authority",
             "a file in PEM",
             "The roots of the authority that certifies etcd.",
-            o => o.Etcd.Authority,
-            (o, value) => o.Etcd = o.Etcd with { Authority = value }
+            o => o.Etcd.CaFile,
+            (o, value) => o.Etcd = o.Etcd with { CaFile = value }
         ),
-        Setting.Text(
+        Setting.ForText(
             "etcd:certificate",
             "a file in PEM",
             "The certificate that this member shows to etcd.",
-            o => o.Etcd.Certificate,
-            (o, value) => o.Etcd = o.Etcd with { Certificate = value }
+            o => o.Etcd.CertificateFile,
+            (o, value) => o.Etcd = o.Etcd with { CertificateFile = value }
         ),
-        Setting.Text(
+        Setting.ForText(
             "etcd:key",
             "a file in PEM",
             "The private key of that.",
-            o => o.Etcd.Key,
-            (o, value) => o.Etcd = o.Etcd with { Key = value }
+            o => o.Etcd.KeyFile,
+            (o, value) => o.Etcd = o.Etcd with { KeyFile = value }
         ),
         EtcdInsecure,
-        Listen,
+        ListenAddress,
         AllowedHosts,
         AllowedOrigins,
         ElectionTimeoutMin,
         ElectionTimeoutMax,
-        Heartbeat,
-        Setting.Number(
+        HeartbeatInterval,
+        Setting.ForNumber(
             "storage:snapshotEveryBytes",
             64 * 1024,
             1024 * 1024 * 1024,
@@ -278,8 +280,8 @@ internal static class Settings
             o => o.SnapshotEveryBytes,
             (o, value) => o.SnapshotEveryBytes = value
         ),
-        MultipleOf8(
-            Setting.Number(
+        RequireMultipleOf8(
+            Setting.ForNumber(
                 "storage:segmentBytes",
                 9 * 1024 * 1024,
                 256 * 1024 * 1024,
@@ -289,15 +291,15 @@ internal static class Settings
                 (o, value) => o.SegmentBytes = (int)value
             )
         ),
-        Setting.Milliseconds(
+        Setting.ForMilliseconds(
             "requests:deadlineMs",
             100,
             600_000,
             "How long a request waits for its outcome.",
-            o => o.Deadline,
-            (o, value) => o.Deadline = value
+            o => o.RequestDeadline,
+            (o, value) => o.RequestDeadline = value
         ),
-        Setting.Number(
+        Setting.ForNumber(
             "requests:maxBodyBytes",
             1024,
             1024 * 1024,
@@ -306,16 +308,16 @@ internal static class Settings
             o => o.MaxBodyBytes,
             (o, value) => o.MaxBodyBytes = (int)value
         ),
-        Setting.Number(
+        Setting.ForNumber(
             "requests:maxPending",
             1,
             65_536,
             "commands and as many reads",
             "The most that wait for their outcome at once; one more is refused as busy.",
-            o => o.MaxPending,
-            (o, value) => o.MaxPending = (int)value
+            o => o.MaxPendingRequests,
+            (o, value) => o.MaxPendingRequests = (int)value
         ),
-        Setting.Number(
+        Setting.ForNumber(
             "requests:maxConnections",
             10,
             1_000_000,
@@ -324,16 +326,16 @@ internal static class Settings
             o => o.MaxConnections,
             (o, value) => o.MaxConnections = (int)value
         ),
-        Setting.Number(
+        Setting.ForNumber(
             "topics:maxBytes",
             1024 * 1024,
             1024 * 1024 * 1024,
             "bytes",
             "The most that all topics take together; what would be more is refused.",
-            o => o.TopicRoom,
-            (o, value) => o.TopicRoom = value
+            o => o.MaxTopicBytes,
+            (o, value) => o.MaxTopicBytes = value
         ),
-        Setting.Number(
+        Setting.ForNumber(
             "quotas:memoryBytes",
             0,
             1024L * 1024 * 1024 * 1024,
@@ -344,10 +346,10 @@ internal static class Settings
         ),
         TlsCertificate,
         TlsKey,
-        TlsAuthority,
-        FirstAdmin,
+        TlsCa,
+        FirstAdminToken,
         Insecure,
-        Otlp,
+        OtlpEndpoint,
         LogLevel,
     ];
 
@@ -356,8 +358,8 @@ internal static class Settings
     /// </summary>
     public static readonly IReadOnlyList<Setting> Embedded =
     [
-        .. All.Except([LogLevel, Otlp, Insecure]),
-        Setting.Number(
+        .. All.Except([LogLevel, OtlpEndpoint, Insecure]),
+        Setting.ForNumber(
             "apiPort",
             0,
             65_535,
@@ -366,23 +368,28 @@ internal static class Settings
             o => o.ApiPort,
             (o, value) => o.ApiPort = (int)value
         ),
-        CallTimeout(TimeSpan.FromMilliseconds(10), TimeSpan.FromMinutes(10)),
+        CreateCallTimeoutSetting(TimeSpan.FromMilliseconds(10), TimeSpan.FromMinutes(10)),
     ];
 
-    public static void Read(IConfiguration values, IReadOnlyList<Setting> known, OrdoMemberOptions into, Wrong wrong)
+    public static void Bind(
+        IConfiguration values,
+        IReadOnlyList<Setting> known,
+        OrdoMemberOptions options,
+        SettingErrorFactory createError
+    )
     {
         foreach (var setting in known)
         {
             if (values[setting.Key] is { } value)
             {
-                setting.Set(
-                    into,
-                    setting.IsAllowed(value)
+                setting.SetValue(
+                    options,
+                    setting.IsValid(value)
                         ? value
-                        : throw wrong(
+                        : throw createError(
                             setting.Key,
-                            setting == FirstAdmin || setting == EtcdUser ? "(not shown)" : value,
-                            setting.Allowed
+                            setting == FirstAdminToken || setting == EtcdUser ? "(not shown)" : value,
+                            setting.AllowedValues
                         )
                 );
             }
@@ -390,97 +397,112 @@ internal static class Settings
     }
 
     public static bool IsKnown(string key, IReadOnlyList<Setting> known) =>
-        known.Any(setting => setting.Key.Equals(key, StringComparison.OrdinalIgnoreCase)) || ClusterFile.HasKey(key);
+        known.Any(setting => setting.Key.Equals(key, StringComparison.OrdinalIgnoreCase))
+        || ClusterFile.IsMemberKey(key);
 
-    public static ConfigurationException Unknown(
+    public static ConfigurationException CreateUnknownKeyError(
         string key,
         string? value,
         IReadOnlyList<Setting> known,
-        Wrong wrong
+        SettingErrorFactory createError
     ) =>
-        wrong(
+        createError(
             key,
             value,
             $"only the keys {ClusterFile.MembersKey}, {string.Join(", ", known.Select(setting => setting.Key))}"
         );
 
-    public static void CheckEach(OrdoMemberOptions options, IReadOnlyList<Setting> known, Wrong wrong)
+    public static void ValidateValues(
+        OrdoMemberOptions options,
+        IReadOnlyList<Setting> known,
+        SettingErrorFactory createError
+    )
     {
-        if (known.FirstOrDefault(setting => !setting.IsAllowed(setting.Of(options))) is { } setting)
+        if (known.FirstOrDefault(setting => !setting.IsValid(setting.GetValue(options))) is { } setting)
         {
-            throw wrong(setting.Key, setting.Of(options), setting.Allowed);
+            throw createError(setting.Key, setting.GetValue(options), setting.AllowedValues);
         }
     }
 
-    public static void CheckTogether(OrdoMemberOptions options, Wrong wrong)
+    public static void ValidateCombination(OrdoMemberOptions options, SettingErrorFactory createError)
     {
-        if (options.Members.All(member => member.Id != options.Member))
+        if (options.Members.All(member => member.Id != options.MemberId))
         {
-            throw wrong(
-                Member.Key,
-                options.Member == 0 ? null : $"{options.Member}",
+            throw createError(
+                MemberId.Key,
+                options.MemberId == 0 ? null : $"{options.MemberId}",
                 $"one of {string.Join(", ", options.Members.Select(member => member.Id))}"
             );
         }
 
-        var shortest = $"{ElectionTimeoutMin.Key}, {ElectionTimeoutMin.Of(options)}";
+        var minTimeoutText = $"{ElectionTimeoutMin.Key}, {ElectionTimeoutMin.GetValue(options)}";
         if (options.ElectionTimeoutMax < options.ElectionTimeoutMin)
         {
-            throw wrong(ElectionTimeoutMax.Key, ElectionTimeoutMax.Of(options), $"at least {shortest}");
+            throw createError(
+                ElectionTimeoutMax.Key,
+                ElectionTimeoutMax.GetValue(options),
+                $"at least {minTimeoutText}"
+            );
         }
 
-        if (options.Heartbeat * 2 > options.ElectionTimeoutMin)
+        if (options.HeartbeatInterval * 2 > options.ElectionTimeoutMin)
         {
-            throw wrong(Heartbeat.Key, Heartbeat.Of(options), $"at most half of {shortest}");
+            throw createError(
+                HeartbeatInterval.Key,
+                HeartbeatInterval.GetValue(options),
+                $"at most half of {minTimeoutText}"
+            );
         }
 
-        if ((options.Order == "etcd") != (options.Etcd.Servers.Count > 0))
+        if ((options.Backend == "etcd") != (options.Etcd.Servers.Count > 0))
         {
-            throw options.Order == "etcd"
-                ? wrong(EtcdServers.Key, null, $"{EtcdServers.Allowed}, as {Order.Key} is etcd")
-                : wrong(Order.Key, options.Order, $"etcd, as {EtcdServers.Key} is set");
+            throw options.Backend == "etcd"
+                ? createError(EtcdServers.Key, null, $"{EtcdServers.AllowedValues}, as {Backend.Key} is etcd")
+                : createError(Backend.Key, options.Backend, $"etcd, as {EtcdServers.Key} is set");
         }
 
-        CheckEtcdUsesTls(options, wrong);
+        ValidateEtcdTls(options, createError);
         if (options.Tls is ({ Length: > 0 }, "", _) or ("", { Length: > 0 }, _) or ("", "", { Length: > 0 }))
         {
-            var (missing, given) =
+            var (missing, present) =
                 options.Tls.Certificate.Length > 0
                     ? (TlsKey, TlsCertificate)
-                    : (TlsCertificate, options.Tls.Key.Length > 0 ? TlsKey : TlsAuthority);
-            throw wrong(missing.Key, null, $"{missing.Allowed}, as {given.Key} is set");
+                    : (TlsCertificate, options.Tls.Key.Length > 0 ? TlsKey : TlsCa);
+            throw createError(missing.Key, null, $"{missing.AllowedValues}, as {present.Key} is set");
         }
     }
 
     /// <summary>
     /// Without TLS, the password would cross the network in clear text, and certificates would silently be ignored.
     /// </summary>
-    private static void CheckEtcdUsesTls(OrdoMemberOptions options, Wrong wrong)
+    private static void ValidateEtcdTls(OrdoMemberOptions options, SettingErrorFactory createError)
     {
         var etcd = options.Etcd;
-        var hasCredentials = etcd.User.Length > 0 || etcd.Authority.Length > 0 || etcd.Certificate.Length > 0;
-        var leavesMachineInClear = etcd.Servers.Any(server => UrlOf(server) is { Scheme: "http", IsLoopback: false });
-        if (hasCredentials && leavesMachineInClear && !options.EtcdInsecure)
+        var hasCredentials = etcd.User.Length > 0 || etcd.CaFile.Length > 0 || etcd.CertificateFile.Length > 0;
+        var usesRemoteCleartext = etcd.Servers.Any(server =>
+            ParseServerUrl(server) is { Scheme: "http", IsLoopback: false }
+        );
+        if (hasCredentials && usesRemoteCleartext && !options.EtcdInsecure)
         {
-            throw wrong(
+            throw createError(
                 EtcdServers.Key,
-                EtcdServers.Of(options),
+                EtcdServers.GetValue(options),
                 $"only https://host:port, because {EtcdUser.Key} or a certificate for etcd is set. To send the "
                     + $"password and all data in clear text, set {EtcdInsecure.Key} to true"
             );
         }
     }
 
-    private static Setting MultipleOf8(Setting number) =>
-        number with
+    private static Setting RequireMultipleOf8(Setting setting) =>
+        setting with
         {
-            IsAllowed = value => number.IsAllowed(value) && long.Parse(value) % 8 == 0,
+            IsValid = value => setting.IsValid(value) && long.Parse(value) % 8 == 0,
         };
 
     /// <summary>
     /// As .NET writes a span of time, since the client library reads the same section: <c>00:00:10</c> is ten seconds.
     /// </summary>
-    private static Setting CallTimeout(TimeSpan min, TimeSpan max) =>
+    private static Setting CreateCallTimeoutSetting(TimeSpan min, TimeSpan max) =>
         new(
             "timeout",
             $"{min} to {max}",
@@ -490,11 +512,11 @@ internal static class Settings
             (o, value) => o.Timeout = TimeSpan.Parse(value)
         );
 
-    private static bool IsServer(string server) =>
-        UrlOf(server) is { Scheme: "http" or "https", PathAndQuery: "/" } url
+    private static bool IsValidEtcdServer(string server) =>
+        ParseServerUrl(server) is { Scheme: "http" or "https", PathAndQuery: "/" } url
         && server.EndsWith($":{url.Port}", StringComparison.Ordinal);
 
-    private static Uri? UrlOf(string server)
+    private static Uri? ParseServerUrl(string server)
     {
         var text = server.Contains("://", StringComparison.Ordinal) ? server : $"http://{server}";
         return Uri.TryCreate(text, UriKind.Absolute, out var url) ? url : null;

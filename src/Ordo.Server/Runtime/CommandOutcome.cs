@@ -10,16 +10,16 @@ internal readonly record struct ReadOutcome<T>(T? Value, Failure? Failure);
 /// <summary>Turns a command's callbacks into a task that the face awaits.</summary>
 internal sealed class CommandTask()
     : TaskCompletionSource<CommandOutcome>(TaskCreationOptions.RunContinuationsAsynchronously),
-        ICommandCaller
+        ICommandCallback
 {
-    public void Done(in CommandResult result) => TrySetResult(new CommandOutcome(result, null));
+    public void OnCompleted(in CommandResult result) => TrySetResult(new CommandOutcome(result, null));
 
-    public void Failed(in Failure failure) => TrySetResult(new CommandOutcome(default, failure));
+    public void OnFailed(in Failure failure) => TrySetResult(new CommandOutcome(default, failure));
 }
 
 internal sealed class ReadTask<T>(Func<OrdoState, T> read)
     : TaskCompletionSource<ReadOutcome<T>>(TaskCreationOptions.RunContinuationsAsynchronously),
-        IReadCaller
+        IReadCallback
 {
     public void Run(OrdoState state)
     {
@@ -35,8 +35,8 @@ internal sealed class ReadTask<T>(Func<OrdoState, T> read)
         }
     }
 
-    public void Failed(in Failure failure) => TrySetResult(new ReadOutcome<T>(default, failure));
+    public void OnFailed(in Failure failure) => TrySetResult(new ReadOutcome<T>(default, failure));
 }
 
 /// <summary>A request for a copy of what the member shows; answered by the shell, not by the member.</summary>
-internal sealed record ViewInput(TaskCompletionSource<MemberView?> View) : MemberInput;
+internal sealed record InfoRequestInput(TaskCompletionSource<LocalMemberInfo?> Completion) : MemberInput;

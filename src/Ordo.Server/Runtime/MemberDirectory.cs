@@ -12,17 +12,17 @@ namespace Ordo.Server.Runtime;
 /// </summary>
 internal sealed class MemberDirectory : IDisposable
 {
-    private const string IdentityName = "member";
+    private const string IdentityFileName = "member";
 
-    /// <summary>A marker file that exists while <see cref="BeginAnew"/> quarantines the directory's files.</summary>
-    private const string ResetMarkerName = "resetting";
+    /// <summary>A marker file that exists while <see cref="QuarantineAndReset"/> quarantines the directory's files.</summary>
+    private const string ResetMarkerFileName = "resetting";
 
     private readonly StorageLock _lock;
 
-    private MemberDirectory(IDisk disk, StorageLock held, DirectoryIdentity identity)
+    private MemberDirectory(IDisk disk, StorageLock storageLock, DirectoryIdentity identity)
     {
         Disk = disk;
-        _lock = held;
+        _lock = storageLock;
         Identity = identity;
     }
 
@@ -38,15 +38,15 @@ internal sealed class MemberDirectory : IDisposable
     /// <summary>The same over any disk; the path is only a name.</summary>
     internal static MemberDirectory Open(IDisk disk, string path, MemberId member, string settingPrefix = "--")
     {
-        var held = StorageLock.Take(disk);
+        var storageLock = StorageLock.Acquire(disk);
         try
         {
             FinishReset(disk);
-            var identity = LoadComplete(disk, path);
+            var identity = LoadAndValidateIdentity(disk, path);
             if (identity is null)
             {
-                identity = new DirectoryIdentity(member, Guid.NewGuid(), Roster: null);
-                Save(disk, identity);
+                identity = new DirectoryIdentity(member, Guid.NewGuid(), Configuration: null);
+                SaveIdentity(disk, identity);
             }
             else if (identity.Member != member)
             {
@@ -55,32 +55,34 @@ internal sealed class MemberDirectory : IDisposable
                 );
             }
 
-            return new MemberDirectory(disk, held, identity);
+            return new MemberDirectory(disk, storageLock, identity);
         }
         catch
         {
-            held.Dispose();
+            storageLock.Dispose();
             throw;
         }
     }
 
     /// <summary>Writes the directories of a whole new cluster, as <c>ordo up</c> does.</summary>
     /// <param name="voters">How many of them vote, the first ones; null for all.</param>
-    public static void FormAtOnce(IReadOnlyDictionary<int, string> paths, int? voters = null)
+    public static void BootstrapCluster(IReadOnlyDictionary<int, string> paths, int? voters = null)
     {
         var members = paths.Keys.Order().Select(id => new MemberId(id)).ToList();
-        foreach (var identity in Formation.FormAtOnce(Guid.NewGuid(), members, Guid.NewGuid, voters))
+        foreach (
+            var identity in BootstrapMachine.CreateClusterIdentities(Guid.NewGuid(), members, Guid.NewGuid, voters)
+        )
         {
             var path = paths[identity.Member.Value];
             var disk = PosixDisk.CreateDirectory(path);
-            if (LoadComplete(disk, path) is { Started: true }) // Others are written again: an earlier attempt was cut short.
+            if (LoadAndValidateIdentity(disk, path) is { HasStarted: true }) // Others are written again: an earlier attempt was cut short.
             {
                 throw new MemberInvariantException(
                     $"{path} holds a member that has started. Put its cluster's ordo.json back beside it, or give another --data."
                 );
             }
 
-            Save(disk, identity);
+            SaveIdentity(disk, identity);
         }
     }
 
@@ -91,30 +93,30 @@ internal sealed class MemberDirectory : IDisposable
     /// <exception cref="MemberInvariantException">
     /// There is no member in the directory, or it has lost its log.
     /// </exception>
-    public static (Guid Cluster, OrdoState State) Recover(string path)
+    public static (Guid Cluster, OrdoState State) RecoverState(string path)
     {
         var disk = new PosixDisk(path);
-        if (Load(disk) is not { Started: true } identity)
+        if (LoadIdentity(disk) is not { HasStarted: true } identity)
         {
             throw new MemberInvariantException($"{path} is not the directory of a member that has run.");
         }
 
         using var directory = Open(disk, path, identity.Member);
         using var storage = directory.OpenStorage(new WalOptions());
-        var state = storage.Recovered.State;
-        foreach (var entry in storage.Recovered.Order.Entries.Span)
+        var state = storage.RecoveredState.State;
+        foreach (var entry in storage.RecoveredState.RaftState.Entries.Span)
         {
             if (entry.Kind == EntryKind.Command)
             {
                 state.Apply(entry.Command.Span);
             }
-            else if (entry.Kind == EntryKind.Members)
+            else if (entry.Kind == EntryKind.ConfigurationChange)
             {
-                state.ChangeMembers(entry.Command.Span);
+                state.ApplyConfiguration(entry.Command.Span);
             }
         }
 
-        return (identity.Roster!.Cluster, state);
+        return (identity.Configuration!.ClusterId, state);
     }
 
     /// <summary>Opens the log and the snapshots.</summary>
@@ -123,24 +125,24 @@ internal sealed class MemberDirectory : IDisposable
     /// </exception>
     public MemberStorage OpenStorage(WalOptions options)
     {
-        if (Identity.Started && !WriteAheadLog.Exists(Disk))
+        if (Identity.HasStarted && !WriteAheadLog.Exists(Disk))
         {
             throw new MemberInvariantException(
                 $"Member {Identity.Member} has started over this directory before, but its log is gone. Put the files back; without them it must not vote."
             );
         }
 
-        if (!Identity.Started && WriteAheadLog.Exists(Disk))
+        if (!Identity.HasStarted && WriteAheadLog.Exists(Disk))
         {
-            SetAside(Disk, NewFolder()); // What a member promised under another identity is not what this one does: setting it aside was cut short.
+            QuarantineFiles(Disk, NewQuarantineFolderName()); // What a member promised under another identity is not what this one does: setting it aside was cut short.
         }
 
         return MemberStorage.Open(
             Disk,
-            new LogIdentity(Identity.Roster!.Cluster, Identity.Member),
+            new StorageIdentity(Identity.Configuration!.ClusterId, Identity.Member),
             options,
             (uint)Random.Shared.Next(),
-            Incarnation.FirstBoot(Identity.Id)
+            IncarnationRecord.GetBaseIncarnation(Identity.Id)
         );
     }
 
@@ -148,56 +150,58 @@ internal sealed class MemberDirectory : IDisposable
     /// Sets everything aside that the directory holds, and makes it one that belongs to no cluster yet.
     /// </summary>
     /// <returns>The folder in it where everything is now.</returns>
-    public string BeginAnew()
+    public string QuarantineAndReset()
     {
-        var folder = NewFolder();
-        Disk.Create(ResetMarkerName).Dispose();
+        var folder = NewQuarantineFolderName();
+        Disk.Create(ResetMarkerFileName).Dispose();
         Disk.FlushDirectory();
-        Disk.SetAside(IdentityName, folder); // First, and durably: a log without it is nobody's, and half a log under it could pass for a whole one.
+        Disk.Quarantine(IdentityFileName, folder); // First, and durably: a log without it is nobody's, and half a log under it could pass for a whole one.
         Disk.FlushDirectory();
-        SetAside(Disk, folder);
-        Disk.Delete(ResetMarkerName);
-        Keep(new DirectoryIdentity(Identity.Member, Guid.NewGuid(), Roster: null));
+        QuarantineFiles(Disk, folder);
+        Disk.Delete(ResetMarkerFileName);
+        UpdateIdentity(new DirectoryIdentity(Identity.Member, Guid.NewGuid(), Configuration: null));
         return folder;
     }
 
-    public void Keep(DirectoryIdentity identity)
+    public void UpdateIdentity(DirectoryIdentity identity)
     {
-        Save(Disk, identity);
+        SaveIdentity(Disk, identity);
         Identity = identity;
     }
 
     public void Dispose() => _lock.Dispose();
 
-    internal static string NewFolder() => $"set-aside-{TimeProvider.System.GetUtcNow():yyyyMMdd'T'HHmmss}";
+    internal static string NewQuarantineFolderName() =>
+        $"set-aside-{TimeProvider.System.GetUtcNow():yyyyMMdd'T'HHmmss}";
 
-    private static void SetAside(IDisk disk, string folder)
+    private static void QuarantineFiles(IDisk disk, string folder)
     {
         foreach (
-            var name in disk.List().Where(name => name is not (StorageLock.FileName or IdentityName or ResetMarkerName))
+            var name in disk.ListFiles()
+                .Where(name => name is not (StorageLock.FileName or IdentityFileName or ResetMarkerFileName))
         )
         {
-            disk.SetAside(name, folder);
+            disk.Quarantine(name, folder);
         }
 
         disk.FlushDirectory();
     }
 
-    /// <summary>Completes an interrupted <see cref="BeginAnew"/>, or forgets one that had not moved anything.</summary>
+    /// <summary>Completes an interrupted <see cref="QuarantineAndReset"/>, or forgets one that had not moved anything.</summary>
     private static void FinishReset(IDisk disk)
     {
-        var names = disk.List();
-        if (!names.Contains(ResetMarkerName))
+        var names = disk.ListFiles();
+        if (!names.Contains(ResetMarkerFileName))
         {
             return;
         }
 
-        if (!names.Contains(IdentityName))
+        if (!names.Contains(IdentityFileName))
         {
-            SetAside(disk, NewFolder());
+            QuarantineFiles(disk, NewQuarantineFolderName());
         }
 
-        disk.Delete(ResetMarkerName);
+        disk.Delete(ResetMarkerFileName);
         disk.FlushDirectory();
     }
 
@@ -205,22 +209,22 @@ internal sealed class MemberDirectory : IDisposable
     /// <exception cref="MemberInvariantException">
     /// The directory is incomplete. Treating it as new would let a bootstrap issue its numbers again.
     /// </exception>
-    private static DirectoryIdentity? LoadComplete(IDisk disk, string path)
+    private static DirectoryIdentity? LoadAndValidateIdentity(IDisk disk, string path)
     {
-        var names = disk.List();
-        if (names.Contains(PendingRestore.MarkerName))
+        var names = disk.ListFiles();
+        if (names.Contains(PendingRestore.MarkerFileName))
         {
             throw new MemberInvariantException(PendingRestore.DescribeUnfinished(path));
         }
 
-        var identity = Load(disk);
+        var identity = LoadIdentity(disk);
         if (
             identity is null
             && (WriteAheadLog.Exists(disk) || names.Any(name => name.EndsWith(".snap", StringComparison.Ordinal)))
         )
         {
             throw new MemberInvariantException(
-                $"{path} contains a log or a snapshot, but the file '{IdentityName}' is missing. Put the file back. "
+                $"{path} contains a log or a snapshot, but the file '{IdentityFileName}' is missing. Put the file back. "
                     + "If it is lost, move the directory away, and then replace this member or restore a backup."
             );
         }
@@ -228,23 +232,23 @@ internal sealed class MemberDirectory : IDisposable
         return identity;
     }
 
-    private static DirectoryIdentity? Load(IDisk disk)
+    private static DirectoryIdentity? LoadIdentity(IDisk disk)
     {
-        if (SmallFile.TryLoad(disk, IdentityName) is not { } bytes)
+        if (AtomicFile.TryLoad(disk, IdentityFileName) is not { } bytes)
         {
             return null;
         }
 
-        return RosterCodec.TryRead(bytes)
+        return ClusterConfigurationCodec.TryRead(bytes)
             ?? throw new MemberInvariantException(
-                $"The file '{IdentityName}' is whole, but makes no sense to this version of Ordo."
+                $"The file '{IdentityFileName}' is whole, but makes no sense to this version of Ordo."
             );
     }
 
-    internal static void Save(IDisk disk, DirectoryIdentity identity)
+    internal static void SaveIdentity(IDisk disk, DirectoryIdentity identity)
     {
         var writer = new ByteWriter();
-        RosterCodec.Write(writer, identity);
-        SmallFile.Save(disk, IdentityName, writer.Written);
+        ClusterConfigurationCodec.Write(writer, identity);
+        AtomicFile.Save(disk, IdentityFileName, writer.WrittenSpan);
     }
 }

@@ -7,40 +7,40 @@ namespace Ordo.Server.Runtime;
 // The timer, connections and messages around a bootstrap. Formation makes the decisions.
 internal sealed partial class MemberHost
 {
-    private readonly TaskCompletionSource _decided = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _bootstrapDecided = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>
     /// Completes when the member does not wait to bootstrap a cluster: it belongs to one, has found an existing one, or
     /// may not bootstrap. It never completes if the member stops before that.
     /// </summary>
-    public Task BootstrapDecided => _decided.Task;
+    public Task BootstrapDecided => _bootstrapDecided.Task;
 
-    void IPeerHost.DialFailed(MemberId peer, bool isReachable)
+    void IPeerHost.OnDialFailed(MemberId peer, bool isReachable)
     {
-        lock (_formationLock)
+        lock (_bootstrapLock)
         {
-            if (!_isClosed && _formation.State == FormationState.Forming)
+            if (!_isClosed && _bootstrap.State == BootstrapState.Bootstrapping)
             {
-                _formation.OnDialFailed(peer, isReachable);
+                _bootstrap.OnDialFailed(peer, isReachable);
                 SaveIfBootstrapped();
             }
         }
     }
 
-    private async Task ListenAsync()
+    private async Task RunDiscoveryAsync()
     {
         await Task.Delay(_options.DiscoveryPeriod, _time, _stop.Token)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
-        lock (_formationLock)
+        lock (_bootstrapLock)
         {
-            if (_isClosed || _stop.IsCancellationRequested || !_formation.IsListening)
+            if (_isClosed || _stop.IsCancellationRequested || !_bootstrap.IsDiscovering)
             {
                 return;
             }
 
-            _formation.EndListening();
+            _bootstrap.EndDiscovery();
             SaveIfBootstrapped();
-            _links.DialAnew(); // The peers learn at once that this member is ready.
+            _peerLinks.ReconnectAll(); // The peers learn at once that this member is ready.
         }
     }
 
@@ -48,8 +48,8 @@ internal sealed partial class MemberHost
     {
         try
         {
-            KeepIdentity();
-            RosterChanged();
+            PersistIdentity();
+            UpdatePeerConnections();
         }
         catch (IOException failure)
         {
@@ -58,27 +58,32 @@ internal sealed partial class MemberHost
         }
     }
 
-    private void UpdateStatus()
+    private void UpdateBootstrapStatus()
     {
-        var hasLeader = _view is { Leader.IsNone: false } && _formation.State == FormationState.Formed;
-        var isLogEmpty = _view is { LastIndex.Value: 0 };
-        _formation.Status = new LocalStatus(_time.GetUtcNow().ToUnixTimeMilliseconds(), hasLeader, _notes, isLogEmpty);
+        var hasLeader = _lastInfo is { Leader.IsNone: false } && _bootstrap.State == BootstrapState.Bootstrapped;
+        var isLogEmpty = _lastInfo is { LastIndex.Value: 0 };
+        _bootstrap.Status = new LocalStatus(
+            _time.GetUtcNow().ToUnixTimeMilliseconds(),
+            hasLeader,
+            _metadata,
+            isLogEmpty
+        );
     }
 
     /// <summary>Stops serving and closes all peer connections, so that new handshakes stop the peers.</summary>
-    private void StopDuplicate()
+    private void StopDuplicateCluster()
     {
-        LogDuplicate(DescribeDuplicate());
-        _turns.Cancel();
-        _peers.CloseAllBut([], isSecure: false);
-        _links.DialAnew();
+        LogDuplicateCluster(DescribeDuplicateCluster());
+        _eventLoopStop.Cancel();
+        _inboundPeers.CloseAllExcept([], requiresTls: false);
+        _peerLinks.ReconnectAll();
     }
 
     /// <summary>Members on etcd have no connections to each other, so they are asked only before a bootstrap.</summary>
     private async Task<string?> CheckPeersAsync()
     {
         var reasons = await Task.WhenAll(
-            _options.Members.Where(member => member.Id != _options.Self).Select(CheckPeerAsync)
+            _options.Members.Where(member => member.Id != _options.SelfId).Select(CheckPeerAsync)
         );
         return Array.Find(reasons, reason => reason is not null);
     }
@@ -87,60 +92,60 @@ internal sealed partial class MemberHost
     private async Task<string?> CheckPeerAsync(ConfiguredMember peer)
     {
         // The request names no cluster, because this member does not belong to one yet.
-        var request = new Hello(Self, MemberId.None, _directory.Identity.Mark, Roster: null);
-        return await PeerLink.AskAsync(peer.PeerEndPoint, request, _options.Certificates?.Invoke()) switch
+        var request = new Handshake(Self, MemberId.None, _directory.Identity.DirectoryId, Configuration: null);
+        return await PeerLink.ProbeAsync(peer.PeerEndPoint, request, _options.CertificateProvider?.Invoke()) switch
         {
-            ({ HasLeader: true } or { Roster.IsCarried: false }, _, _) =>
+            ({ HasLeader: true } or { Configuration.HasExternalBackend: false }, _, _) =>
                 $"member {peer.Id} already belongs to one. Give both members the same etcd:servers and etcd:prefix.",
-            (null, var problem, IsReachable: true) =>
-                $"member {peer.Id} may belong to one. It accepts connections at {MemberAddress.Of(peer.PeerEndPoint)}, "
-                    + $"but the handshake failed: {problem} Check that member, its address and the TLS settings.",
+            (null, var error, IsReachable: true) =>
+                $"member {peer.Id} may belong to one. It accepts connections at {MemberAddress.Format(peer.PeerEndPoint)}, "
+                    + $"but the handshake failed: {error} Check that member, its address and the TLS settings.",
             _ => null,
         };
     }
 
     private void LogInitialState()
     {
-        switch (_formation.State)
+        switch (_bootstrap.State)
         {
-            case FormationState.NotFormed when _formation.FoundCluster != Guid.Empty && _options.Bootstrap:
-                LogBootstrapSkipped(_formation.FoundCluster, _options.SettingPrefix);
+            case BootstrapState.NotBootstrapped when _bootstrap.DiscoveredClusterId != Guid.Empty && _options.Bootstrap:
+                LogBootstrapSkipped(_bootstrap.DiscoveredClusterId, _options.SettingPrefix);
                 break;
-            case FormationState.NotFormed:
-                LogNotFormed(_options.DataDirectory, _options.SettingPrefix);
+            case BootstrapState.NotBootstrapped:
+                LogNotBootstrapped(_options.DataDirectory, _options.SettingPrefix);
                 break;
-            case FormationState.OldCopy:
-                LogOldCopy(_options.DataDirectory);
+            case BootstrapState.RolledBack:
+                LogDirectoryRolledBack(_options.DataDirectory);
                 break;
-            case FormationState.Duplicate:
-                LogDuplicate(DescribeDuplicate());
+            case BootstrapState.DuplicateCluster:
+                LogDuplicateCluster(DescribeDuplicateCluster());
                 break;
         }
     }
 
-    private string DescribeBootstrap()
+    private string DescribeBootstrapProgress()
     {
-        lock (_formationLock)
+        lock (_bootstrapLock)
         {
-            if (_formation.IsWaitingForLeader)
+            if (_bootstrap.IsWaitingForLeader)
             {
                 return "The cluster has already been bootstrapped, and this member can join only while it has a leader. "
                     + "Start a quorum of the members that have run before.";
             }
 
-            var reason = _formation.IsListening
+            var reason = _bootstrap.IsDiscovering
                 ? "this member first listens for an existing cluster. Retry after a moment."
                 : "this member waits for its peers. Each must run with an empty data directory and the same TLS "
                     + "settings, and must not have found an existing cluster.";
-            var notReady = string.Join(", ", _formation.NotReady);
+            var notReady = string.Join(", ", _bootstrap.UnreadyMembers);
             var waitingFor = notReady.Length > 0 ? $" Members that are not ready: {notReady}." : "";
-            return $"The cluster is being formed: {reason}{waitingFor} {LastRefusal}".TrimEnd();
+            return $"The cluster is being formed: {reason}{waitingFor} {PeerRejectionReason}".TrimEnd();
         }
     }
 
-    private string DescribeDuplicate() =>
+    private string DescribeDuplicateCluster() =>
         $"Cluster {ClusterId} has stopped, because it was bootstrapped beside the existing cluster "
-        + $"{_formation.FoundCluster}. Numbers that it issued may be duplicates. Move this member's data directory "
+        + $"{_bootstrap.DiscoveredClusterId}. Numbers that it issued may be duplicates. Move this member's data directory "
         + $"away, and start the member with {_options.SettingPrefix}bootstrap off so that it can join the existing "
         + "cluster. See 'A second cluster was bootstrapped' in docs/OPERATIONS.md.";
 
@@ -154,5 +159,5 @@ internal sealed partial class MemberHost
     private partial void LogBootstrapSkipped(Guid cluster, string settingPrefix);
 
     [LoggerMessage(EventId = 71, Level = LogLevel.Error, Message = "{Reason}")]
-    private partial void LogDuplicate(string reason);
+    private partial void LogDuplicateCluster(string reason);
 }

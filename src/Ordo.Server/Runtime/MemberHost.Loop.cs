@@ -11,18 +11,21 @@ namespace Ordo.Server.Runtime;
 // The loop: the only place that turns the member, and the effects it carries out. Behind it stands what the host logs.
 internal sealed partial class MemberHost
 {
-    private static readonly TimeSpan RoomInterval = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan DiskFullRetryDelay = TimeSpan.FromMilliseconds(250);
 
-    private readonly List<MemberInput> _inputs = new(MaxInputsPerTurn);
-    private readonly QuotaWatch[] _quotaWatches = [.. Enum.GetValues<Resource>().Select(each => new QuotaWatch(each))];
-    private readonly WaitingReads _waiting = new();
-    private Instant _armed = Instant.Forever;
-    private Instant _soundAt = Instant.Forever;
-    private ICarrier? _carrier;
-    private (LogIndex Saved, LogIndex? Needed) _snapshot; // What the newest one covers, and must before the member stops.
-    private LogIndex _lastUserChange; // The last entry in the recovered log that changes a user, or 0.
-    private bool _inTurn;
-    private bool _heard; // Another member has told how far it is.
+    private readonly List<MemberInput> _inputs = new(MaxInputsPerStep);
+    private readonly QuotaMonitor[] _quotaMonitors =
+    [
+        .. Enum.GetValues<QuotaResource>().Select(resource => new QuotaMonitor(resource)),
+    ];
+    private readonly WaitingReads _waitingReads = new();
+    private Instant _timerDueAt = Instant.DistantFuture;
+    private Instant _lastConnectedAt = Instant.DistantFuture;
+    private ILogBackend? _backend;
+    private (LogIndex Saved, LogIndex? Required) _snapshotIndexes; // What the newest one covers, and must before the member stops.
+    private LogIndex _lastUserChangeIndex; // The last entry in the recovered log that changes a user, or 0.
+    private bool _isInStep;
+    private bool _hasNewPeerStatus; // Another member has told how far it is.
 
     private sealed record WakeInput : MemberInput;
 
@@ -32,14 +35,14 @@ internal sealed partial class MemberHost
         {
             while (true)
             {
-                await _formed.Task.WaitAsync(_stop.Token);
-                if (_formation.State == FormationState.Formed)
+                await _bootstrapped.Task.WaitAsync(_stop.Token);
+                if (_bootstrap.State == BootstrapState.Bootstrapped)
                 {
                     await ServeAsync();
                 }
 
-                await RefuseUntilReplacedAsync();
-                BeginAnew();
+                await RejectUntilReplacedAsync();
+                ResetDirectory();
             }
         }
         catch (OperationCanceledException) when (_stop.IsCancellationRequested)
@@ -56,7 +59,7 @@ internal sealed partial class MemberHost
         {
             await _stop.CancelAsync();
             _inbox.Writer.TryComplete();
-            RefuseWaiting();
+            FailQueuedInputs();
         }
     }
 
@@ -69,43 +72,56 @@ internal sealed partial class MemberHost
             return;
         }
 
-        await OpenedAsync(storage.Recovered);
-        using var log = new StorageThread(storage, Metrics, $"ordo-log-{Self}", PostQuietly, Fail);
-        var member = new Member(MemberOptions(), storage.Recovered, (ulong)Random.Shared.NextInt64(), _clock.Read());
-        var snapshots = new SnapshotWork(storage, log.ReleaseUpTo, Metrics, PostQuietly, Fail, _log, _turns.Token);
-        await using var timer = new Timer(_ => PostQuietly(new WakeInput()));
-        _lastUserChange = LastUserChangeIn(storage.Recovered.Order.Entries.Span);
-        _snapshot.Saved = storage.Recovered.Order.SnapshotIndex;
-        await using var carrier = _options.Carrier?.Invoke(
-            new CarrierMember(
-                ((IPeerHost)this).HelloTo(Formation.Carrier),
-                storage.Recovered,
+        await CompleteStartupAsync(storage.RecoveredState);
+        using var storageThread = new StorageThread(storage, Metrics, $"ordo-log-{Self}", Post, Fail);
+        var member = new Member(
+            CreateMemberOptions(),
+            storage.RecoveredState,
+            (ulong)Random.Shared.NextInt64(),
+            _clock.Read()
+        );
+        var snapshots = new SnapshotJobRunner(
+            storage,
+            storageThread.ReleaseUpTo,
+            Metrics,
+            Post,
+            Fail,
+            _log,
+            _eventLoopStop.Token
+        );
+        await using var timer = new Timer(_ => Post(new WakeInput()));
+        _lastUserChangeIndex = FindLastUserChange(storage.RecoveredState.RaftState.Entries.Span);
+        _snapshotIndexes.Saved = storage.RecoveredState.RaftState.SnapshotIndex;
+        await using var backend = _options.BackendFactory?.Invoke(
+            new LogBackendContext(
+                ((IPeerHost)this).BeginHandshake(BootstrapMachine.ExternalBackendId),
+                storage.RecoveredState,
                 storage.ReadSnapshot,
                 _directory.Disk,
-                PostQuietly,
+                Post,
                 Fail,
                 CheckPeersAsync,
                 _log
             )
         );
-        _carrier = carrier;
+        _backend = backend;
         try
         {
-            await LoopAsync(member, log, snapshots, timer);
+            await RunEventLoopAsync(member, storageThread, snapshots, timer);
         }
-        catch (OperationCanceledException) when (_turns.IsCancellationRequested)
+        catch (OperationCanceledException) when (_eventLoopStop.IsCancellationRequested)
         {
             // Whatever it was waiting for, it takes no more turns.
         }
         finally
         {
-            await _turns.CancelAsync();
-            Metrics.Stands(null);
-            member.Abandon(midTurn: _inTurn).Answer(member.State);
-            _waiting.End(new Failure(FailureKind.NotDone, Member.Stopping));
-            _inputs.RemoveRange(0, _inTurn ? member.InputsTaken : 0); // Those who sent them have just been told.
-            RefuseWaiting();
-            await snapshots.Idle; // Nothing touches the directory any more when its lock goes.
+            await _eventLoopStop.CancelAsync();
+            Metrics.SetStatistics(null);
+            member.Stop(midStep: _isInStep).InvokeCallbacks(member.State);
+            _waitingReads.FailAll(new Failure(FailureKind.Unavailable, Member.StoppingMessage));
+            _inputs.RemoveRange(0, _isInStep ? member.ProcessedInputCount : 0); // Those who sent them have just been told.
+            FailQueuedInputs();
+            await snapshots.WhenIdle; // Nothing touches the directory any more when its lock goes.
         }
     }
 
@@ -119,13 +135,13 @@ internal sealed partial class MemberHost
         }
 
         // The log can have become shorter, if a leader has replaced the entry.
-        if (member.AppliedIndex >= LogIndex.Min(_lastUserChange, member.Order.LastIndex))
+        if (member.AppliedIndex >= LogIndex.Min(_lastUserChangeIndex, member.Raft.LastIndex))
         {
             _usersRecovered.TrySetResult();
         }
     }
 
-    private static LogIndex LastUserChangeIn(ReadOnlySpan<Entry> entries)
+    private static LogIndex FindLastUserChange(ReadOnlySpan<RaftEntry> entries)
     {
         for (var i = entries.Length - 1; i >= 0; i--)
         {
@@ -150,18 +166,18 @@ internal sealed partial class MemberHost
         {
             return _directory.OpenStorage(new WalOptions { SegmentBytes = _options.SegmentBytes });
         }
-        catch (DamagedException damage) when (_options.Carrier is null)
+        catch (CorruptFileException corruption) when (_options.BackendFactory is null)
         {
-            lock (_formationLock)
+            lock (_bootstrapLock)
             {
-                if (!_formation.TryAskForAnother())
+                if (!_bootstrap.TryRequestReplacement())
                 {
                     throw;
                 }
             }
 
-            _damage = damage.Finding;
-            LogDamaged(_options.DataDirectory, damage.Finding);
+            _corruptionDetail = corruption.Summary;
+            LogDirectoryCorrupt(_options.DataDirectory, corruption.Summary);
             return null;
         }
     }
@@ -169,41 +185,45 @@ internal sealed partial class MemberHost
     /// <summary>
     /// Makes the new start durable, greets the peers, and waits for all of them, a short election at most.
     /// </summary>
-    private async Task OpenedAsync(Recovered recovered)
+    private async Task CompleteStartupAsync(RecoveredState recovered)
     {
-        while (!TryKeepStart(recovered) && !_turns.IsCancellationRequested)
+        while (!TryPersistIncarnation(recovered) && !_eventLoopStop.IsCancellationRequested)
         {
-            await Task.Delay(RoomInterval, _turns.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // Nothing tells when the disk has room again.
+            await Task.Delay(DiskFullRetryDelay, _eventLoopStop.Token)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // Nothing tells when the disk has room again.
         }
 
-        if (_links.Count > 0)
+        if (_peerLinks.Count > 0)
         {
             // Whoever knows that the directory is an older copy says so before this member has said anything.
-            await Task.WhenAny(_allGreeted.Task, Task.Delay(_options.ElectionTimeoutMin, _turns.Token));
+            await Task.WhenAny(
+                _allHandshakesCompleted.Task,
+                Task.Delay(_options.ElectionTimeoutMin, _eventLoopStop.Token)
+            );
         }
     }
 
     /// <summary>
     /// Greetings write the same file: each change of it is made under the lock. False when the disk is full.
     /// </summary>
-    private bool TryKeepStart(Recovered recovered)
+    private bool TryPersistIncarnation(RecoveredState recovered)
     {
-        lock (_formationLock)
+        lock (_bootstrapLock)
         {
-            UpdateStatus();
-            var identity = _formation.IdentityFor(recovered.Start);
+            UpdateBootstrapStatus();
+            var identity = _bootstrap.CreateIdentityForStart(recovered.IncarnationRecord);
             try
             {
-                _directory.Keep(identity);
+                _directory.UpdateIdentity(identity);
             }
             catch (DiskFullException)
             {
                 return false;
             }
 
-            _formation.Opened(identity);
-            Volatile.Write(ref _flushedRecord, recovered.Start.Record);
-            _notes = recovered.Notes;
+            _bootstrap.OnStorageOpened(identity);
+            Volatile.Write(ref _flushedRecord, recovered.IncarnationRecord.RecordNumber);
+            _metadata = recovered.Metadata;
             return true;
         }
     }
@@ -211,91 +231,102 @@ internal sealed partial class MemberHost
     /// <summary>
     /// The process stays, and says why it takes no part (PROMISES 9), as long as nobody awaits another directory.
     /// </summary>
-    private async Task RefuseUntilReplacedAsync()
+    private async Task RejectUntilReplacedAsync()
     {
-        _view = null;
-        _shown.TrySetResult();
+        _lastInfo = null;
+        _started.TrySetResult();
         _usersRecovered.TrySetResult();
         do
         {
-            RefuseWaiting();
-        } while (_formation.State != FormationState.Replaced && await _inbox.Reader.WaitToReadAsync(_stop.Token));
+            FailQueuedInputs();
+        } while (_bootstrap.State != BootstrapState.Replaced && await _inbox.Reader.WaitToReadAsync(_stop.Token));
     }
 
     /// <summary>Nothing that this directory promised counts any more: another one takes its place.</summary>
-    private void BeginAnew()
+    private void ResetDirectory()
     {
-        lock (_formationLock)
+        lock (_bootstrapLock)
         {
             _stop.Token.ThrowIfCancellationRequested();
-            LogSetAside(_options.DataDirectory, _directory.BeginAnew());
-            _formation = new Formation(
+            LogQuarantined(_options.DataDirectory, _directory.QuarantineAndReset());
+            _bootstrap = new BootstrapMachine(
                 [.. _options.Members.Select(member => new MemberId(member.Id))],
                 _directory.Identity,
                 bootstrap: false,
                 Guid.NewGuid(),
-                _options.Certificates is not null
+                _options.CertificateProvider is not null
             );
-            (_isNew, _damage, _notes, _armed, _soundAt) = (true, null, null, Instant.Forever, Instant.Forever);
+            (_isNewDirectory, _corruptionDetail, _metadata, _timerDueAt, _lastConnectedAt) = (
+                true,
+                null,
+                null,
+                Instant.DistantFuture,
+                Instant.DistantFuture
+            );
             Volatile.Write(ref _flushedRecord, 0);
-            _formed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-            _peers.CloseAllBut([], isSecure: false); // What comes from there was meant for the member that it was,
-            _links.DialAnew(); // and what it says now must not pass for a word of that one.
-            _turns.Dispose();
-            _turns = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token);
+            _bootstrapped = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            _inboundPeers.CloseAllExcept([], requiresTls: false); // What comes from there was meant for the member that it was,
+            _peerLinks.ReconnectAll(); // and what it says now must not pass for a word of that one.
+            _eventLoopStop.Dispose();
+            _eventLoopStop = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token);
         }
     }
 
-    private async Task LoopAsync(Member member, StorageThread log, SnapshotWork snapshots, Timer timer)
+    private async Task RunEventLoopAsync(
+        Member member,
+        StorageThread storageThread,
+        SnapshotJobRunner snapshots,
+        Timer timer
+    )
     {
-        while (!_turns.IsCancellationRequested)
+        while (!_eventLoopStop.IsCancellationRequested)
         {
             var time = _clock.Read();
             var now = time.Now;
-            _inTurn = true;
-            Metrics.Traces.TurnAt = now;
-            var effects = member.Turn(time, CollectionsMarshal.AsSpan(_inputs));
-            _notes = member.Notes;
+            _isInStep = true;
+            Metrics.Traces.StepStartedAt = now;
+            var effects = member.Step(time, CollectionsMarshal.AsSpan(_inputs));
+            _metadata = member.Metadata;
             Volatile.Write(ref _flushedRecord, member.FlushedRecord);
-            Metrics.Turned(_inputs.Count);
-            Send(effects, log);
-            member.EndTurn();
-            _level = member.State.Level.Now;
+            Metrics.RecordStep(_inputs.Count);
+            PersistAndSend(effects, storageThread);
+            member.EndStep();
+            _featureLevel = member.State.Level.Current;
             PublishUsers(member);
-            Tell(member);
-            effects.Answer(member.State);
-            _waiting.Run(member.State);
-            EndWaitsIf(member.IsCutOff, now);
-            snapshots.Take(effects);
-            if (effects.Roster is { } roster)
+            PublishMetrics(member);
+            effects.InvokeCallbacks(member.State);
+            _waitingReads.RunChanged(member.State);
+            FailWaitingReadsIfIsolated(member.IsIsolated, now);
+            snapshots.Schedule(effects);
+            if (effects.NewConfiguration is { } configuration)
             {
-                _ = Task.Run(() => Follow(roster));
+                _ = Task.Run(() => OnConfigurationApplied(configuration));
             }
 
-            _inTurn = false;
+            _isInStep = false;
             _inputs.Clear();
-            Show(member);
-            WarnOfFullQuotas(member);
+            PublishRoleChange(member);
+            LogQuotaWarnings(member);
 
-            if (_draining && member.IsIdle)
+            if (_isDraining && member.IsIdle)
             {
                 _drained.TrySetResult();
             }
 
-            if (_snapshot.Saved >= _snapshot.Needed)
+            if (_snapshotIndexes.Saved >= _snapshotIndexes.Required)
             {
-                _kept.TrySetResult();
+                _finalSnapshotSaved.TrySetResult();
             }
 
-            Arm(timer, effects.NextTurn, now);
-            if (effects.NextTurn > now)
+            ScheduleTimer(timer, effects.NextStepAt, now);
+            if (effects.NextStepAt > now)
             {
-                await _inbox.Reader.WaitToReadAsync(_turns.Token);
+                await _inbox.Reader.WaitToReadAsync(_eventLoopStop.Token);
             }
 
-            while (_inputs.Count < MaxInputsPerTurn && _inbox.Reader.TryRead(out var input))
+            while (_inputs.Count < MaxInputsPerStep && _inbox.Reader.TryRead(out var input))
             {
-                TakeIn(member, input);
+                AcceptInput(member, input);
             }
         }
     }
@@ -303,49 +334,49 @@ internal sealed partial class MemberHost
     /// <summary>
     /// Who waits for news at a member that has been cut off for a while would hear of none: other members have them.
     /// </summary>
-    private void EndWaitsIf(bool isCutOff, Instant now)
+    private void FailWaitingReadsIfIsolated(bool isIsolated, Instant now)
     {
-        _soundAt = isCutOff ? Instant.Min(_soundAt, now) : now;
-        if (now - _soundAt > 2 * _options.ElectionTimeoutMax)
+        _lastConnectedAt = isIsolated ? Instant.Min(_lastConnectedAt, now) : now;
+        if (now - _lastConnectedAt > 2 * _options.ElectionTimeoutMax)
         {
-            _waiting.End(
+            _waitingReads.FailAll(
                 new Failure(
-                    FailureKind.NotDone,
+                    FailureKind.Unavailable,
                     "This member finds no leader, or its disk takes nothing, and so it hears of nothing new. Read on at another member."
                 )
             );
         }
     }
 
-    private void TakeIn(Member member, MemberInput input)
+    private void AcceptInput(Member member, MemberInput input)
     {
         switch (input)
         {
             case WakeInput:
-                _armed = Instant.Forever;
+                _timerDueAt = Instant.DistantFuture;
                 break;
-            case ViewInput view:
-                view.View.TrySetResult(member.View());
+            case InfoRequestInput request:
+                request.Completion.TrySetResult(member.GetInfo());
                 break;
-            case SubmitInput { Caller: TracedCommand traced }:
-                traced.Taken();
+            case SubmitInput { Callback: TracedCommand traced }:
+                traced.OnDequeued();
                 _inputs.Add(input);
                 break;
-            case SnapshotSavedInput { Saved: true } saved:
-                _carrier?.Saved(saved.Index);
-                _snapshot.Saved = saved.Index;
+            case SnapshotSavedInput { Succeeded: true } saved:
+                _backend?.OnSnapshotSaved(saved.Index);
+                _snapshotIndexes.Saved = saved.Index;
                 _inputs.Add(input);
                 break;
-            case SnapshotDueInput when _draining:
-                _snapshot.Needed = member.AppliedIndex;
+            case SnapshotDueInput when _isDraining:
+                _snapshotIndexes.Required = member.AppliedIndex;
                 _inputs.Add(input);
                 break;
-            case GreetedInput greeted when _carrier is not null:
-                _links.Told(greeted.Hello);
+            case HandshakeInput handshake when _backend is not null:
+                _peerLinks.RecordHandshake(handshake.Handshake);
                 _inputs.Add(input);
                 break;
-            case PeerInput { Message: MemberStatus }:
-                _heard = true;
+            case PeerMessageInput { Message: MemberStatus }:
+                _hasNewPeerStatus = true;
                 _inputs.Add(input);
                 break;
             default:
@@ -354,100 +385,102 @@ internal sealed partial class MemberHost
         }
     }
 
-    private void Send(MemberEffects effects, StorageThread log)
+    private void PersistAndSend(MemberEffects effects, StorageThread storageThread)
     {
-        if (_carrier is not null)
+        if (_backend is not null)
         {
-            SendTo(_carrier, effects);
+            SendToBackend(_backend, effects);
             return;
         }
 
-        if (effects.Persist is { } record)
+        if (effects.RecordToPersist is { } record)
         {
-            log.Write(record);
+            storageThread.Write(record);
         }
 
-        _links.Send(effects.Messages);
+        _peerLinks.Send(effects.Messages);
     }
 
     /// <summary>
     /// The carrier has the log, and keeps it better than one member can: there is nothing to wait for.
     /// </summary>
-    private void SendTo(ICarrier carrier, MemberEffects effects)
+    private void SendToBackend(ILogBackend backend, MemberEffects effects)
     {
-        if (effects.Persist is { } record)
+        if (effects.RecordToPersist is { } record)
         {
-            PostQuietly(new PersistedInput(record.Batch.Mark, _flushedRecord, HasRoom: true));
+            Post(new PersistedInput(record.Batch.PersistId, _flushedRecord, HasFreeSpace: true));
         }
 
         foreach (var (to, message) in effects.Messages)
         {
-            if (to == Formation.Carrier)
+            if (to == BootstrapMachine.ExternalBackendId)
             {
-                carrier.Send(message);
+                backend.Send(message);
             }
         }
     }
 
     /// <summary>Leaves the figures of this turn for whoever looks: what somebody is answered next is in them.</summary>
-    private void Tell(Member member)
+    private void PublishMetrics(Member member)
     {
-        Metrics.Stands(member.Figures);
-        Metrics.AnsweringAt = TurnClock.Now;
-        if (_heard)
+        Metrics.SetStatistics(member.Statistics);
+        Metrics.ResponseTimestamp = StepClock.Now;
+        if (_hasNewPeerStatus)
         {
-            Metrics.Heard([
-                .. member.View().Others.Select(other => (other.Key.Value, other.Value.Status.Applied.Value)),
+            Metrics.SetPeerAppliedIndexes([
+                .. member
+                    .GetInfo()
+                    .PeerStatuses.Select(other => (other.Key.Value, other.Value.Status.AppliedIndex.Value)),
             ]);
-            _heard = false;
+            _hasNewPeerStatus = false;
         }
     }
 
-    private void Show(Member member)
+    private void PublishRoleChange(Member member)
     {
-        var order = member.Order;
-        var before = _view;
+        var raft = member.Raft;
+        var previous = _lastInfo;
         if (
-            before is not null
-            && before.Role == member.Role
-            && before.Leader == order.Leader
-            && before.Term == order.Term
+            previous is not null
+            && previous.Role == member.Role
+            && previous.Leader == raft.Leader
+            && previous.Term == raft.Term
         )
         {
             return;
         }
 
-        _view = member.View();
-        _shown.TrySetResult();
-        if (_carrier is not null)
+        _lastInfo = member.GetInfo();
+        _started.TrySetResult();
+        if (_backend is not null)
         {
-            LogCarried(
+            LogBackendStatus(
                 Self.Value,
-                _carrier.Name,
-                !order.Leader.IsNone ? "orders"
-                    : before is null ? "is asked"
+                _backend.Name,
+                !raft.Leader.IsNone ? "orders"
+                    : previous is null ? "is asked"
                     : "does not answer"
             );
         }
-        else if (order.Leader.IsNone && before is { Leader.IsNone: false })
+        else if (raft.Leader.IsNone && previous is { Leader.IsNone: false })
         {
-            LogLeaderLost(Self.Value, before.Leader.Value, order.Term.Value);
+            LogLeaderLost(Self.Value, previous.Leader.Value, raft.Term.Value);
         }
-        else if (order.Leader.IsNone)
+        else if (raft.Leader.IsNone)
         {
-            LogSearching(Self.Value, member.Role, order.Term.Value);
+            LogNoLeader(Self.Value, member.Role, raft.Term.Value);
         }
         else
         {
-            LogRole(Self.Value, member.Role, order.Term.Value, order.Leader.Value);
+            LogRoleChanged(Self.Value, member.Role, raft.Term.Value, raft.Leader.Value);
         }
     }
 
-    private void Arm(Timer timer, Instant next, Instant now)
+    private void ScheduleTimer(Timer timer, Instant next, Instant now)
     {
-        if (next < _armed && next > now)
+        if (next < _timerDueAt && next > now)
         {
-            _armed = next;
+            _timerDueAt = next;
             timer.Change(
                 TimeSpan.FromMilliseconds(Math.Ceiling((next - now).TotalMilliseconds)),
                 Timeout.InfiniteTimeSpan
@@ -456,40 +489,40 @@ internal sealed partial class MemberHost
     }
 
     /// <summary>Answers what came and was not turned: nothing of it has happened.</summary>
-    private void RefuseWaiting()
+    private void FailQueuedInputs()
     {
         while (_inbox.Reader.TryRead(out var input))
         {
             _inputs.Add(input);
         }
 
-        _inputs.ForEach(input => Refuse(input, new Failure(FailureKind.NotDone, ReasonNotRunning())));
+        _inputs.ForEach(input => FailInput(input, new Failure(FailureKind.Unavailable, GetNotRunningReason())));
         _inputs.Clear();
     }
 
-    private static void Refuse(MemberInput input, Failure refusal)
+    private static void FailInput(MemberInput input, Failure failure)
     {
         switch (input)
         {
             case SubmitInput submit:
-                submit.Caller.Failed(refusal);
+                submit.Callback.OnFailed(failure);
                 break;
             case ReadInput read:
-                read.Caller.Failed(refusal);
+                read.Callback.OnFailed(failure);
                 break;
-            case ChangeInput change:
-                change.Caller.Failed(refusal);
+            case MembershipChangeInput change:
+                change.Callback.OnFailed(failure);
                 break;
-            case ViewInput view:
-                view.View.TrySetResult(null);
+            case InfoRequestInput request:
+                request.Completion.TrySetResult(null);
                 break;
         }
     }
 
     /// <summary>Failures whose message says everything; of others the stack is needed.</summary>
-    private static bool IsKnown(Exception failure) =>
+    private static bool IsExpectedFailure(Exception failure) =>
         failure
-            is OrderInvariantException
+            is RaftInvariantException
                 or MemberInvariantException
                 or StorageException
                 or StateCorruptException
@@ -503,50 +536,50 @@ internal sealed partial class MemberHost
             OutOfMemoryException =>
                 "The member ran out of memory. Give it at least as much as the members had when the state was "
                     + "written. See 'Memory and quotas' in docs/OPERATIONS.md.",
-            _ when IsKnown(failure) => failure.Message,
+            _ when IsExpectedFailure(failure) => failure.Message,
             _ => failure.ToString(),
         };
-        _ended.TrySetResult(reason);
+        _stopped.TrySetResult(reason);
         _stop.Cancel();
     }
 
-    private MemberOptions MemberOptions() =>
+    private MemberOptions CreateMemberOptions() =>
         new()
         {
-            SnapshotEveryBytes = _options.SnapshotEveryBytes,
-            MaxPendingCommands = _options.MaxPending,
-            MaxPendingReads = _options.MaxPending,
+            SnapshotIntervalBytes = _options.SnapshotEveryBytes,
+            MaxPendingCommands = _options.MaxPendingRequests,
+            MaxPendingReads = _options.MaxPendingRequests,
             MaxPendingBytes = Math.Min(_options.MaxRequestBytes, Replication.MemberOptions.DefaultMaxPendingBytes),
-            Capacity = Quotas.ForMemory(_options.EffectiveMemoryBytes, _options.TopicRoom),
-            IsSecure = _options.Certificates is not null,
-            Roster = WithAddresses(_formation.Identity.Roster!),
+            Capacity = Quotas.ForMemory(_options.EffectiveMemoryBytes, _options.MaxTopicBytes),
+            IsSecure = _options.CertificateProvider is not null,
+            InitialConfiguration = WithAddresses(_bootstrap.Identity.Configuration!),
             Raft = new RaftOptions
             {
-                Self = _formation.Identity.Id,
-                Voters = _formation.Identity.Roster!.Membership.Voters,
+                Self = _bootstrap.Identity.Id,
+                Voters = _bootstrap.Identity.Configuration!.Membership.Voters,
                 ElectionTimeoutMin = _options.ElectionTimeoutMin,
                 ElectionTimeoutMax = _options.ElectionTimeoutMax,
-                HeartbeatInterval = _options.Heartbeat,
+                HeartbeatInterval = _options.HeartbeatInterval,
             },
         };
 
     /// <summary>
     /// A roster of before the first change says nothing of addresses, and the one after it is made of what this gives.
     /// </summary>
-    private Roster WithAddresses(Roster roster) =>
-        roster with
+    private ClusterConfiguration WithAddresses(ClusterConfiguration configuration) =>
+        configuration with
         {
-            Seats =
+            Members =
             [
-                .. roster.Seats.Select(seat =>
-                    seat.Peers.Length == 0
-                    && _options.Members.FirstOrDefault(member => member.Id == seat.Id.Value) is { } member
-                        ? seat with
+                .. configuration.Members.Select(entry =>
+                    entry.PeerAddress.Length == 0
+                    && _options.Members.FirstOrDefault(member => member.Id == entry.Id.Value) is { } member
+                        ? entry with
                         {
-                            Peers = MemberAddress.Of(member.PeerEndPoint),
-                            Api = member.ApiAddress,
+                            PeerAddress = MemberAddress.Format(member.PeerEndPoint),
+                            ApiAddress = member.ApiAddress,
                         }
-                        : seat
+                        : entry
                 ),
             ],
         };
@@ -556,21 +589,21 @@ internal sealed partial class MemberHost
         Level = LogLevel.Error,
         Message = "{Directory} is empty, but cluster {Cluster} knows another directory of this member. It neither votes nor acknowledges. Put the directory back and start again; if it is lost, run 'ordo cluster replace {Member}'."
     )]
-    private partial void LogEmptied(string directory, Guid cluster, int member);
+    private partial void LogDataLost(string directory, Guid cluster, int member);
 
     [LoggerMessage(
         EventId = 25,
         Level = LogLevel.Error,
-        Message = "{Directory}: {Finding} This member takes no part until a majority of the others goes on without this directory, which is as it was. If there is none, people must decide (docs/OPERATIONS.md)."
+        Message = "{Directory}: {Detail} This member takes no part until a majority of the others goes on without this directory, which is as it was. If there is none, people must decide (docs/OPERATIONS.md)."
     )]
-    private partial void LogDamaged(string directory, string finding);
+    private partial void LogDirectoryCorrupt(string directory, string detail);
 
     [LoggerMessage(
         EventId = 26,
         Level = LogLevel.Warning,
         Message = "The cluster goes on without what {Directory} held. It is in the folder {Folder} there, which nobody needs any more, and the member begins anew."
     )]
-    private partial void LogSetAside(string directory, string folder);
+    private partial void LogQuarantined(string directory, string folder);
 
     [LoggerMessage(
         EventId = 23,
@@ -591,17 +624,17 @@ internal sealed partial class MemberHost
         Level = LogLevel.Error,
         Message = "{Directory} is an older copy of this member's directory: others remember what it has acknowledged since. It neither votes nor acknowledges. Put the newest directory back and start again (docs/OPERATIONS.md)."
     )]
-    private partial void LogOldCopy(string directory);
+    private partial void LogDirectoryRolledBack(string directory);
 
-    [LoggerMessage(EventId = 28, Level = LogLevel.Information, Message = "Member {Member}: {Carrier} {Does}.")]
-    private partial void LogCarried(int member, string carrier, string does);
+    [LoggerMessage(EventId = 28, Level = LogLevel.Information, Message = "Member {Member}: {Backend} {Status}.")]
+    private partial void LogBackendStatus(int member, string backend, string status);
 
     [LoggerMessage(
         EventId = 11,
         Level = LogLevel.Information,
         Message = "Member {Member}: {Role} in term {Term}, the leader is {Leader}."
     )]
-    private partial void LogRole(int member, OrderRole role, long term, int leader);
+    private partial void LogRoleChanged(int member, ConsensusRole role, long term, int leader);
 
     [LoggerMessage(
         EventId = 13,
@@ -615,34 +648,34 @@ internal sealed partial class MemberHost
         Level = LogLevel.Warning,
         Message = "{Directory} is new: this member waits until its cluster lets it join ('ordo cluster add' or 'replace'). To form a new cluster instead, start every member once with {SettingPrefix}bootstrap. If it had a directory, give it that one."
     )]
-    private partial void LogNotFormed(string directory, string settingPrefix);
+    private partial void LogNotBootstrapped(string directory, string settingPrefix);
 
     [LoggerMessage(
         EventId = 17,
         Message = "{Directory} was empty: counting begins anew there, each sequence at its start. If that is not meant, stop, and give {SettingPrefix}data the directory that was used before."
     )]
-    private partial void LogBegun(LogLevel level, string directory, string settingPrefix);
+    private partial void LogNewCluster(LogLevel level, string directory, string settingPrefix);
 
     [LoggerMessage(
         EventId = 15,
         Level = LogLevel.Warning,
         Message = "Refused member {Peer}: {Reason} The directory of this member {Member} is {Directory}."
     )]
-    private partial void LogRefused(int peer, string reason, int member, string directory);
+    private partial void LogPeerRejected(int peer, string reason, int member, string directory);
 
     /// <summary>A member that replays its log does not warn, because the usage that it sees is outdated.</summary>
-    private void WarnOfFullQuotas(Member member)
+    private void LogQuotaWarnings(Member member)
     {
         if (!member.IsCaughtUp)
         {
             return;
         }
 
-        foreach (var watch in _quotaWatches)
+        foreach (var monitor in _quotaMonitors)
         {
-            if (watch.ShouldWarn(member.State.Quotas.FractionUsed(watch.Resource)))
+            if (monitor.ShouldWarn(member.State.Quotas.GetFractionUsed(monitor.Resource)))
             {
-                LogQuotaAlmostUsed(watch.Resource, QuotaAdvice.For(watch.Resource));
+                LogQuotaAlmostUsed(monitor.Resource, QuotaAdvice.For(monitor.Resource));
             }
         }
     }
@@ -653,12 +686,12 @@ internal sealed partial class MemberHost
         Message = "The quota for {Resource} is 80% used. At 100%, requests that need more are rejected. {Advice} "
             + "See 'ordo cluster quotas'."
     )]
-    private partial void LogQuotaAlmostUsed(Resource resource, string advice);
+    private partial void LogQuotaAlmostUsed(QuotaResource resource, string advice);
 
     [LoggerMessage(
         EventId = 12,
         Level = LogLevel.Debug,
         Message = "Member {Member}: {Role} in term {Term}, without a leader."
     )]
-    private partial void LogSearching(int member, OrderRole role, long term);
+    private partial void LogNoLeader(int member, ConsensusRole role, long term);
 }

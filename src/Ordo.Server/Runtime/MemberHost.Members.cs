@@ -8,28 +8,28 @@ namespace Ordo.Server.Runtime;
 // Who takes part and who leads, when somebody asks for a change of it, and when it has changed.
 internal sealed partial class MemberHost
 {
-    private static readonly TimeSpan TransferLook = TimeSpan.FromMilliseconds(10); // An election takes a few of them.
+    private static readonly TimeSpan TransferPollInterval = TimeSpan.FromMilliseconds(10); // An election takes a few of them.
 
     /// <summary>Has another member lead: the one that is named, or whoever suits best.</summary>
     /// <returns>Who leads then; this one still when nobody took over in time. Null when it did not lead.</returns>
     public async Task<int?> TransferLeaderAsync(int? to)
     {
-        if (await ViewAsync() is not { } view || view.Leader != view.Self)
+        if (await GetInfoAsync() is not { } info || info.Leader != info.Self)
         {
             return null;
         }
 
         // Callers know only a member's number, but Raft identifies a replaced member by its generation too.
-        var target = to is { } number ? view.Roster[number]?.Id ?? new MemberId(number) : MemberId.None;
-        PostQuietly(new TransferInput(target));
+        var target = to is { } number ? info.Configuration[number]?.Id ?? new MemberId(number) : MemberId.None;
+        Post(new TransferLeadershipInput(target));
         for (
-            var until = TurnClock.Now + (2 * _options.ElectionTimeoutMax);
-            to != Self.Value && _links.Count > 0 && TurnClock.Now < until;
+            var deadline = StepClock.Now + (2 * _options.ElectionTimeoutMax);
+            to != Self.Value && _peerLinks.Count > 0 && StepClock.Now < deadline;
 
         )
         {
-            await Task.Delay(TransferLook, _time);
-            if (await ViewAsync() is { Leader: { IsNone: false } leader } && leader != view.Self)
+            await Task.Delay(TransferPollInterval, _time);
+            if (await GetInfoAsync() is { Leader: { IsNone: false } leader } && leader != info.Self)
             {
                 return leader.Value;
             }
@@ -42,79 +42,83 @@ internal sealed partial class MemberHost
     /// <param name="address">Of its peer port, as <c>host:port</c>.</param>
     /// <param name="isLearner">Whether it stays without a vote, instead of getting one once it has caught up.</param>
     /// <returns>Its number once it takes part, or why it does not.</returns>
-    public async Task<(int Member, Failure? Failure)> AddAsync(
+    public async Task<(int Member, Failure? Failure)> AddMemberAsync(
         Principal principal,
         string address,
         bool isLearner,
-        TimeSpan deadline
+        TimeSpan timeout
     )
     {
-        if (MemberAddress.TryParse(address) is not { } place)
+        if (MemberAddress.TryParse(address) is not { } endpoint)
         {
             return (
                 0,
-                new Failure(FailureKind.Refused, "The address of a member is that of its peer port, as HOST:PORT.")
+                new Failure(FailureKind.Rejected, "The address of a member is that of its peer port, as HOST:PORT.")
             );
         }
 
-        var (hello, problem, _) = await PeerLink.AskAsync(
-            place,
-            ((IPeerHost)this).HelloTo(MemberId.None),
-            _options.Certificates?.Invoke()
+        var (handshake, error, _) = await PeerLink.ProbeAsync(
+            endpoint,
+            ((IPeerHost)this).BeginHandshake(MemberId.None),
+            _options.CertificateProvider?.Invoke()
         );
-        return hello is null
+        return handshake is null
             ? (
                 0,
                 new Failure(
-                    FailureKind.Refused,
-                    $"No member answers at {address}: {problem} Start it first, and give the address of its peer port."
+                    FailureKind.Rejected,
+                    $"No member answers at {address}: {error} Start it first, and give the address of its peer port."
                 )
             )
             : (
-                hello.From.Value,
-                await ChangeAsync(principal, new MemberChange.Add(hello with { Peers = address }, isLearner), deadline)
+                handshake.From.Value,
+                await ChangeMembershipAsync(
+                    principal,
+                    new MembershipChange.Add(handshake with { PeerAddress = address }, isLearner),
+                    timeout
+                )
             );
     }
 
     /// <summary>Has the members changed, if this one leads; gives why not, null when the change is in force.</summary>
-    public async Task<Failure?> ChangeAsync(Principal principal, MemberChange change, TimeSpan deadline)
+    public async Task<Failure?> ChangeMembershipAsync(Principal principal, MembershipChange change, TimeSpan timeout)
     {
         var caller = new CommandTask();
-        if (Offer(new ChangeInput(caller, change, principal)) is { } refusal)
+        if (EnqueueRequest(new MembershipChangeInput(caller, change, principal)) is { } failure)
         {
-            return refusal;
+            return failure;
         }
 
-        return await Task.WhenAny(caller.Task, Task.Delay(deadline, _time)) == caller.Task
+        return await Task.WhenAny(caller.Task, Task.Delay(timeout, _time)) == caller.Task
             ? (await caller.Task).Failure
             : new Failure(
-                FailureKind.Unknown,
+                FailureKind.OutcomeUnknown,
                 "The change was not seen in force before the deadline, and may still come. See 'ordo cluster status'."
             );
     }
 
     /// <summary>The member has applied a roster, which is told to the others from now on.</summary>
     /// <remarks>Beside the loop, since it is written.</remarks>
-    private void Follow(Roster roster)
+    private void OnConfigurationApplied(ClusterConfiguration configuration)
     {
-        lock (_formationLock)
+        lock (_bootstrapLock)
         {
             if (_isClosed)
             {
                 return;
             }
 
-            var state = _formation.State;
-            _formation.Follow(roster);
-            if (_formation.State != state)
+            var state = _bootstrap.State;
+            _bootstrap.UpdateConfiguration(configuration);
+            if (_bootstrap.State != state)
             {
-                FormationChanged();
+                OnBootstrapStateChanged();
             }
 
-            RosterChanged();
+            UpdatePeerConnections();
             try
             {
-                KeepIdentity();
+                PersistIdentity();
             }
             catch (DiskFullException)
             {
@@ -127,14 +131,14 @@ internal sealed partial class MemberHost
         }
     }
 
-    private void RosterChanged()
+    private void UpdatePeerConnections()
     {
-        if (_formation.Identity.Roster is { } roster)
+        if (_bootstrap.Identity.Configuration is { } configuration)
         {
-            _links.Follow(roster);
-            _peers.CloseAllBut(
-                [.. roster.Seats.Where(seat => !seat.IsAwaited).Select(seat => seat.Id)],
-                roster.IsSecure
+            _peerLinks.ApplyConfiguration(configuration);
+            _inboundPeers.CloseAllExcept(
+                [.. configuration.Members.Where(entry => !entry.IsWaitingToJoin).Select(entry => entry.Id)],
+                configuration.IsSecure
             );
         }
     }

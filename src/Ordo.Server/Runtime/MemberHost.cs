@@ -14,45 +14,47 @@ namespace Ordo.Server.Runtime;
 /// <remarks>Faces call it from any thread; everything that matters happens in the loop.</remarks>
 internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDisposable
 {
-    private const int MaxOtherInputs = 32_768; // Beside commands and reads, which the member refuses first. Peers wait for room.
-    private const int MaxInputsPerTurn = 4096; // So that no flush waits for a long turn.
-    private static readonly TimeSpan KeepTimeout = TimeSpan.FromSeconds(20); // For the whole state, where the log is with somebody else.
+    private const int MaxInternalInputs = 32_768; // Beside commands and reads, which the member refuses first. Peers wait for room.
+    private const int MaxInputsPerStep = 4096; // So that no flush waits for a long turn.
+    private static readonly TimeSpan FinalSnapshotTimeout = TimeSpan.FromSeconds(20); // For the whole state, where the log is with somebody else.
     private static readonly TimeSpan DrainTimeout = TimeSpan.FromSeconds(1.5); // For what is under way: several elections and flushes.
-    private static readonly TimeSpan DiskTimeout = TimeSpan.FromSeconds(2); // For the disk, after that.
+    private static readonly TimeSpan StorageShutdownTimeout = TimeSpan.FromSeconds(2); // For the disk, after that.
 
     private readonly MemberHostOptions _options;
     private readonly ILogger<MemberHost> _log;
     private readonly TimeProvider _time;
-    private readonly TurnClock _clock;
+    private readonly StepClock _clock;
     private readonly MemberDirectory _directory;
-    private Formation _formation;
-    private bool _isNew; // The directory belonged to no cluster when it was opened.
-    private readonly Lock _formationLock = new();
+    private BootstrapMachine _bootstrap;
+    private bool _isNewDirectory; // The directory belonged to no cluster when it was opened.
+    private readonly Lock _bootstrapLock = new();
     private readonly Lock _stopLock = new();
-    private readonly PeerLinks _links;
-    private readonly PeerRefusals _refusals;
+    private readonly PeerLinks _peerLinks;
+    private readonly PeerRejectionTracker _peerRejections;
     private readonly Channel<MemberInput> _inbox;
-    private TaskCompletionSource _formed = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly HashSet<MemberId> _greeted = [];
-    private readonly TaskCompletionSource _allGreeted = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly TaskCompletionSource _shown = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private TaskCompletionSource _bootstrapped = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly HashSet<MemberId> _handshakenPeers = [];
+    private readonly TaskCompletionSource _allHandshakesCompleted = new(
+        TaskCreationOptions.RunContinuationsAsynchronously
+    );
+    private readonly TaskCompletionSource _started = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _usersRecovered = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _hasUsers = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _drained = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly TaskCompletionSource _kept = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly TaskCompletionSource<string?> _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _finalSnapshotSaved = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource<string?> _stopped = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly CancellationTokenSource _stop = new();
-    private CancellationTokenSource _turns; // Ends with _stop, and before it when the directory is found to be of no use any more.
-    private readonly PeerConnectionHandler _peers;
-    private Task _running = Task.CompletedTask;
-    private Task? _stopping;
-    private volatile MemberView? _view;
-    private volatile MemberNotes? _notes;
+    private CancellationTokenSource _eventLoopStop; // Ends with _stop, and before it when the directory is found to be of no use any more.
+    private readonly PeerConnectionHandler _inboundPeers;
+    private Task _runTask = Task.CompletedTask;
+    private Task? _stopTask;
+    private volatile LocalMemberInfo? _lastInfo;
+    private volatile MemberMetadata? _metadata;
     private ulong _flushedRecord;
-    private volatile string? _damage; // What was found when the directory was read, as a sentence.
+    private volatile string? _corruptionDetail; // What was found when the directory was read, as a sentence.
     private volatile IReadOnlyList<AccessUser> _users = [];
-    private volatile int _level; // The feature level of the cluster, as far as applied.
-    private volatile bool _draining;
+    private volatile int _featureLevel; // The feature level of the cluster, as far as applied.
+    private volatile bool _isDraining;
     private bool _isClosed;
 
     /// <summary>
@@ -60,51 +62,56 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
     /// </summary>
     internal MemberHost(
         MemberHostOptions options,
-        ILoggerFactory loggers,
+        ILoggerFactory loggerFactory,
         IDisk disk,
         TimeProvider time,
         TimeProvider? clock = null
     )
     {
         _options = options;
-        _log = loggers.CreateLogger<MemberHost>();
+        _log = loggerFactory.CreateLogger<MemberHost>();
         _time = time;
-        _clock = new TurnClock(clock);
-        _turns = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token);
-        _refusals = new PeerRefusals(time);
+        _clock = new StepClock(clock);
+        _eventLoopStop = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token);
+        _peerRejections = new PeerRejectionTracker(time);
         _inbox = Channel.CreateBounded<MemberInput>(
-            new BoundedChannelOptions((2 * options.MaxPending) + MaxOtherInputs)
+            new BoundedChannelOptions((2 * options.MaxPendingRequests) + MaxInternalInputs)
             {
                 FullMode = BoundedChannelFullMode.Wait,
                 SingleReader = true,
             }
         );
-        Self = new MemberId(options.Self);
+        Self = new MemberId(options.SelfId);
         List<MemberId> members = [.. options.Members.Select(member => new MemberId(member.Id))];
         _directory = MemberDirectory.Open(disk, options.DataDirectory, Self, options.SettingPrefix);
-        _isNew = _directory.Identity.Roster is null;
+        _isNewDirectory = _directory.Identity.Configuration is null;
         try
         {
-            EnsureSameOrder();
-            if (options.Carrier is not null)
+            EnsureSameBackend();
+            if (options.BackendFactory is not null)
             {
-                members.Add(Formation.Carrier); // 255, which the list of members may not have then.
+                members.Add(BootstrapMachine.ExternalBackendId); // 255, which the list of members may not have then.
             }
 
-            var identity = options.Carrier is not null
-                ? Formation.Under(options.ClusterName, members, _directory.Identity)
+            var identity = options.BackendFactory is not null
+                ? BootstrapMachine.CreateExternalBackendIdentity(options.ClusterName, members, _directory.Identity)
                 : _directory.Identity;
-            identity = options.Carrier is null ? identity : identity with { Roster = WithAddresses(identity.Roster!) };
-            _formation = new Formation(
+            identity = options.BackendFactory is null
+                ? identity
+                : identity with
+                {
+                    Configuration = WithAddresses(identity.Configuration!),
+                };
+            _bootstrap = new BootstrapMachine(
                 members,
                 identity,
                 options.Bootstrap,
                 Guid.NewGuid(),
-                options.Certificates is not null,
+                options.CertificateProvider is not null,
                 options.ClusterName,
-                listens: Configured.PeerEndPoint.Port != 0 // No cluster can list a member that has no peer port.
+                waitForDiscovery: ConfiguredSelf.PeerEndPoint.Port != 0 // No cluster can list a member that has no peer port.
             );
-            KeepIdentity();
+            PersistIdentity();
         }
         catch
         {
@@ -112,18 +119,20 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
             throw;
         }
 
-        Metrics = new MemberMetrics(options.Self);
-        _links = new PeerLinks(Self, options.Members, (peer, places) => new PeerLink(peer, places, this, _log, _time));
-        _peers = new PeerConnectionHandler(this, loggers.CreateLogger<PeerConnectionHandler>(), time);
+        Metrics = new MemberMetrics(options.SelfId);
+        _peerLinks = new PeerLinks(Self, options.Members, (peer, endpoints) =>
+            new PeerLink(peer, endpoints, this, _log, _time)
+        );
+        _inboundPeers = new PeerConnectionHandler(this, loggerFactory.CreateLogger<PeerConnectionHandler>(), time);
     }
 
     /// <summary>Opens a member's directory for a host that shows one line when that fails.</summary>
     /// <exception cref="MemberStartException">The directory cannot be used, and why.</exception>
-    public static MemberHost Open(MemberHostOptions options, ILoggerFactory loggers) => Open(options, () =>
+    public static MemberHost Open(MemberHostOptions options, ILoggerFactory loggerFactory) => Open(options, () =>
         {
             var disk = PosixDisk.CreateDirectory(options.DataDirectory);
-            OwnerOnly.RestrictDataFiles(options.DataDirectory);
-            return new MemberHost(options, loggers, disk, TimeProvider.System);
+            OwnerOnlyFiles.RestrictDataFiles(options.DataDirectory);
+            return new MemberHost(options, loggerFactory, disk, TimeProvider.System);
         });
 
     /// <summary>The same over any disk, such as one in memory; its directory is only a name.</summary>
@@ -132,10 +141,10 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
     /// </param>
     public static MemberHost Open(
         MemberHostOptions options,
-        ILoggerFactory loggers,
+        ILoggerFactory loggerFactory,
         IDisk disk,
         TimeProvider? clock = null
-    ) => Open(options, () => new MemberHost(options, loggers, disk, TimeProvider.System, clock));
+    ) => Open(options, () => new MemberHost(options, loggerFactory, disk, TimeProvider.System, clock));
 
     private static MemberHost Open(MemberHostOptions options, Func<MemberHost> open)
     {
@@ -157,12 +166,15 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
     }
 
     /// <summary>A directory goes on with the order that it began with.</summary>
-    private void EnsureSameOrder()
+    private void EnsureSameBackend()
     {
-        if (_directory.Identity.Roster is { } roster && roster.IsCarried != (_options.Carrier is not null))
+        if (
+            _directory.Identity.Configuration is { } configuration
+            && configuration.HasExternalBackend != (_options.BackendFactory is not null)
+        )
         {
             throw new MemberInvariantException(
-                _options.Carrier is null
+                _options.BackendFactory is null
                     ? $"The order of {_options.DataDirectory} comes from an etcd: start it with {_options.SettingPrefix}order etcd, or give an empty directory."
                     : $"{_options.DataDirectory} belongs to a cluster whose members order by themselves: leave {_options.SettingPrefix}order out, or give an empty directory."
             );
@@ -177,35 +189,36 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
     /// <summary>
     /// Completes when <see cref="Users"/> contains every change in this member's own log, or there is no log to read.
     /// </summary>
-    public Task UsersRecovered => _formation.State == FormationState.Formed ? _usersRecovered.Task : Task.CompletedTask;
+    public Task UsersRecovered =>
+        _bootstrap.State == BootstrapState.Bootstrapped ? _usersRecovered.Task : Task.CompletedTask;
 
     /// <summary>Completes when this member has applied a user, or at once if no first admin is configured.</summary>
     public Task FirstAdminCreated => _options.HasFirstAdmin ? _hasUsers.Task : Task.CompletedTask;
 
     /// <summary>Whether the cluster may have users that this member has not applied yet.</summary>
     public bool MayHaveUsers =>
-        _level >= FeatureLevel.Members
-        || _options.Certificates is not null
-        || _options.Carrier is not null
-        || _formation.Identity.Roster is { Version: > 0 };
+        _featureLevel >= FeatureLevel.MembershipChanges
+        || _options.CertificateProvider is not null
+        || _options.BackendFactory is not null
+        || _bootstrap.Identity.Configuration is { Version: > 0 };
 
     /// <summary>Whether the directory belonged to no cluster when it was opened.</summary>
-    public bool IsNew => _isNew;
+    public bool IsNewDirectory => _isNewDirectory;
 
-    public FormationState FormationState => _formation.State;
+    public BootstrapState BootstrapState => _bootstrap.State;
 
     /// <summary>
     /// Completes when the member takes requests, or says why it takes none for now; never, if it ends before.
     /// </summary>
-    public Task Running => _shown.Task;
+    public Task Started => _started.Task;
 
     /// <summary>
     /// Completes when the member has stopped: with null when it was asked to, else with one line that says why.
     /// </summary>
-    public Task<string?> Ended => _ended.Task;
+    public Task<string?> Stopped => _stopped.Task;
 
     /// <summary>Why a peer is refused, in one sentence; null while none is.</summary>
-    public string? LastRefusal => _refusals.Current;
+    public string? PeerRejectionReason => _peerRejections.CurrentReason;
 
     /// <summary>The longest election time-out: how long a passed barrier shows that the member is ready.</summary>
     public TimeSpan ElectionTimeout => _options.ElectionTimeoutMax;
@@ -216,23 +229,23 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
     private MemberId Self { get; }
 
     public Task ServePeerAsync(Microsoft.AspNetCore.Connections.ConnectionContext connection) =>
-        _peers.OnConnectedAsync(connection);
+        _inboundPeers.OnConnectedAsync(connection);
 
     /// <summary>Starts dialing the peers and, once the cluster is formed, the member itself.</summary>
     public void Start()
     {
-        lock (_formationLock)
+        lock (_bootstrapLock)
         {
             LogInitialState();
-            if (_formation.IsListening)
+            if (_bootstrap.IsDiscovering)
             {
-                _ = ListenAsync();
+                _ = RunDiscoveryAsync();
             }
 
-            _links.Follow(_formation.Identity.Roster);
+            _peerLinks.ApplyConfiguration(_bootstrap.Identity.Configuration);
         }
 
-        _running = Task.Run(RunAsync);
+        _runTask = Task.Run(RunAsync);
     }
 
     /// <summary>
@@ -244,13 +257,13 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
     public Task<CommandOutcome> SubmitAsync(
         Principal principal,
         Command command,
-        SessionPlace? session,
-        TimeSpan deadline
+        SessionRequestId? session,
+        TimeSpan timeout
     )
     {
         var caller = new CommandTask();
         return
-            TrySubmit(caller, principal, command, session, deadline, Activity.Current?.Context ?? default) is { } error
+            TrySubmit(caller, principal, command, session, timeout, Activity.Current?.Context ?? default) is { } error
             ? Task.FromException<CommandOutcome>(new ArgumentException(error, nameof(command)))
             : caller.Task;
     }
@@ -263,99 +276,101 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
     /// </remarks>
     /// <param name="trace">The trace that it belongs to; by default none.</param>
     public string? TrySubmit(
-        ICommandCaller caller,
+        ICommandCallback caller,
         Principal principal,
         Command command,
-        SessionPlace? session,
-        TimeSpan deadline,
+        SessionRequestId? session,
+        TimeSpan timeout,
         ActivityContext trace = default
     )
     {
-        if ((command.Check() ?? session?.Check()) is { } error)
+        if ((command.Validate() ?? session?.Validate()) is { } error)
         {
             return error;
         }
 
-        var now = TurnClock.Now;
-        caller = Metrics.IsTimed ? new TimedCommand(caller, TimedCommand.OperationOf(command), now, Metrics) : caller;
+        var now = StepClock.Now;
+        caller = Metrics.IsRequestTimingEnabled
+            ? new TimedCommand(caller, TimedCommand.GetOperationName(command), now, Metrics)
+            : caller;
         if (trace.TraceFlags.HasFlag(ActivityTraceFlags.Recorded) && MemberTraces.Source.HasListeners())
         {
-            caller = new TracedCommand(caller, TimedCommand.OperationOf(command), trace, Id, Metrics.Traces);
+            caller = new TracedCommand(caller, TimedCommand.GetOperationName(command), trace, Id, Metrics.Traces);
         }
 
-        if (Offer(new SubmitInput(caller, command, session, now + deadline, principal)) is { } refusal)
+        if (EnqueueRequest(new SubmitInput(caller, command, session, now + timeout, principal)) is { } failure)
         {
-            caller.Failed(refusal);
+            caller.OnFailed(failure);
         }
 
         return null;
     }
 
     /// <inheritdoc/>
-    public Task<ReadOutcome<T>> ReadAsync<T>(Func<OrdoState, T> read, bool local, TimeSpan deadline)
+    public Task<ReadOutcome<T>> ReadAsync<T>(Func<OrdoState, T> read, bool local, TimeSpan timeout)
     {
         var task = new ReadTask<T>(read);
-        var now = TurnClock.Now;
-        IReadCaller caller = !local && Metrics.IsTimed ? new TimedRead(task, now, Metrics) : task;
-        if (Offer(new ReadInput(caller, local, now + deadline)) is { } refusal)
+        var now = StepClock.Now;
+        IReadCallback caller = !local && Metrics.IsRequestTimingEnabled ? new TimedRead(task, now, Metrics) : task;
+        if (EnqueueRequest(new ReadInput(caller, local, now + timeout)) is { } failure)
         {
-            caller.Failed(refusal);
+            caller.OnFailed(failure);
         }
 
         return task.Task;
     }
 
     /// <inheritdoc/>
-    public async Task<ReadOutcome<T>> ReadWhenAsync<T>(
+    public async Task<ReadOutcome<T>> WaitForValueAsync<T>(
         string name,
         Func<OrdoState, T?> read,
         bool local,
-        TimeSpan deadline,
-        CancellationToken cancellation
+        TimeSpan timeout,
+        CancellationToken cancellationToken
     )
         where T : class
     {
-        var caller = new WaitingTask<T>(name, read, _waiting);
-        if (Offer(new ReadInput(caller, local, TurnClock.Now + deadline)) is { } refusal)
+        var caller = new WaitingReadTask<T>(name, read, _waitingReads);
+        if (EnqueueRequest(new ReadInput(caller, local, StepClock.Now + timeout)) is { } failure)
         {
-            caller.Failed(refusal);
+            caller.OnFailed(failure);
         }
 
-        await using var registration = cancellation.UnsafeRegister(
-            static (caller, token) => ((WaitingTask<T>)caller!).TrySetCanceled(token),
+        await using var registration = cancellationToken.UnsafeRegister(
+            static (caller, token) => ((WaitingReadTask<T>)caller!).TrySetCanceled(token),
             caller
         );
         return await caller.Task;
     }
 
     /// <summary>What the member shows of itself now; null while it does not run.</summary>
-    public async Task<MemberView?> ViewAsync()
+    public async Task<LocalMemberInfo?> GetInfoAsync()
     {
-        if (_view is null || _stop.IsCancellationRequested)
+        if (_lastInfo is null || _stop.IsCancellationRequested)
         {
             return null;
         }
 
-        var view = new TaskCompletionSource<MemberView?>(TaskCreationOptions.RunContinuationsAsynchronously);
-        if (!_inbox.Writer.TryWrite(new ViewInput(view)))
+        var completion = new TaskCompletionSource<LocalMemberInfo?>(TaskCreationOptions.RunContinuationsAsynchronously);
+        if (!_inbox.Writer.TryWrite(new InfoRequestInput(completion)))
         {
-            return _view; // Too busy to look: what it last showed.
+            return _lastInfo; // Too busy to look: what it last showed.
         }
 
-        await Task.WhenAny(view.Task, _ended.Task);
-        return view.Task.IsCompleted ? await view.Task : null;
+        await Task.WhenAny(completion.Task, _stopped.Task);
+        return completion.Task.IsCompleted ? await completion.Task : null;
     }
 
     /// <summary>The id of the cluster that it belongs to; empty before one is formed.</summary>
-    public Guid ClusterId => _formation.Identity.Roster?.Cluster ?? Guid.Empty;
+    public Guid ClusterId => _bootstrap.Identity.Configuration?.ClusterId ?? Guid.Empty;
 
-    public async Task<ClusterView> ClusterAsync() =>
-        ClusterView.Of(
-            _formation.Identity.Roster,
+    public async Task<ClusterStatus> GetClusterStatusAsync() =>
+        ClusterStatus.Create(
+            _bootstrap.Identity.Configuration,
             _options.Members,
-            _links.GreetingOf,
-            await ViewAsync(),
-            silent: TurnClock.Now + (-3 * _options.ElectionTimeoutMax)
+            _peerLinks.GetLastHandshake,
+            await GetInfoAsync(),
+            unreachableBefore: StepClock.Now + (-3 * _options.ElectionTimeoutMax)
         );
 
     /// <summary>
@@ -365,107 +380,109 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
     {
         lock (_stopLock)
         {
-            return _stopping ??= Task.Run(StopOnceAsync);
+            return _stopTask ??= Task.Run(StopCoreAsync);
         }
     }
 
-    private async Task StopOnceAsync()
+    private async Task StopCoreAsync()
     {
-        _draining = true;
-        PostQuietly(new TransferInput());
-        if (_view is not null)
+        _isDraining = true;
+        Post(new TransferLeadershipInput());
+        if (_lastInfo is not null)
         {
-            await Task.WhenAny(_drained.Task, _ended.Task, Task.Delay(DrainTimeout));
-            if (_options.Carrier is not null)
+            await Task.WhenAny(_drained.Task, _stopped.Task, Task.Delay(DrainTimeout));
+            if (_options.BackendFactory is not null)
             {
-                PostQuietly(new SnapshotDueInput());
-                await Task.WhenAny(_kept.Task, _ended.Task, Task.Delay(KeepTimeout));
+                Post(new SnapshotDueInput());
+                await Task.WhenAny(_finalSnapshotSaved.Task, _stopped.Task, Task.Delay(FinalSnapshotTimeout));
             }
         }
 
         await _stop.CancelAsync();
-        await Task.WhenAny(_running, Task.Delay(DiskTimeout)); // A disk that hangs keeps its thread, and the lock of the directory, until it answers or the process ends.
-        _ended.TrySetResult(null);
-        lock (_formationLock)
+        await Task.WhenAny(_runTask, Task.Delay(StorageShutdownTimeout)); // A disk that hangs keeps its thread, and the lock of the directory, until it answers or the process ends.
+        _stopped.TrySetResult(null);
+        lock (_bootstrapLock)
         {
             _isClosed = true; // Nothing is written or dialed any more for what others say.
         }
 
-        await _links.DisposeAsync();
+        await _peerLinks.DisposeAsync();
     }
 
     public async ValueTask DisposeAsync()
     {
         await StopAsync();
-        var released = _running.ContinueWith(
-            _ => Release(),
+        var released = _runTask.ContinueWith(
+            _ => ReleaseResources(),
             CancellationToken.None,
             TaskContinuationOptions.ExecuteSynchronously,
             TaskScheduler.Default
         );
-        if (_running.IsCompleted)
+        if (_runTask.IsCompleted)
         {
             await released;
         }
     }
 
-    private void Release()
+    private void ReleaseResources()
     {
         _directory.Dispose();
         Metrics.Dispose();
-        _turns.Dispose();
+        _eventLoopStop.Dispose();
         _stop.Dispose();
     }
 
-    Hello IPeerHost.HelloTo(MemberId peer)
+    Handshake IPeerHost.BeginHandshake(MemberId peer)
     {
-        lock (_formationLock)
+        lock (_bootstrapLock)
         {
-            UpdateStatus();
-            return _formation.HelloTo(peer, _notes?.Of(peer)) with
+            UpdateBootstrapStatus();
+            return _bootstrap.BeginHandshake(peer, _metadata?.GetPeerIncarnation(peer)) with
             {
-                Peers = MemberAddress.Of(Configured.PeerEndPoint),
-                Api = Configured.ApiAddress,
-                IsSecure = _options.Certificates is not null,
-                Program = ProductVersion.Text,
+                PeerAddress = MemberAddress.Format(ConfiguredSelf.PeerEndPoint),
+                ApiAddress = ConfiguredSelf.ApiAddress,
+                IsSecure = _options.CertificateProvider is not null,
+                ServerVersion = ProductVersion.InformationalVersion,
             };
         }
     }
 
-    private ConfiguredMember Configured => _options.Members.First(member => member.Id == _options.Self);
+    private ConfiguredMember ConfiguredSelf => _options.Members.First(member => member.Id == _options.SelfId);
 
-    MemberCertificates? IPeerHost.Certificates => _options.Certificates?.Invoke();
+    MemberCertificates? IPeerHost.Certificates => _options.CertificateProvider?.Invoke();
 
     bool IPeerHost.RequiresTls =>
-        _formation.Identity.Roster is { } roster ? roster.IsSecure : _options.Certificates is not null; // Nobody forms a cluster with strangers.
+        _bootstrap.Identity.Configuration is { } configuration
+            ? configuration.IsSecure
+            : _options.CertificateProvider is not null; // Nobody forms a cluster with strangers.
 
-    bool IPeerHost.IsFormed => _formation.State == FormationState.Formed;
+    bool IPeerHost.IsBootstrapped => _bootstrap.State == BootstrapState.Bootstrapped;
 
-    string? IPeerHost.Take(Hello hello)
+    string? IPeerHost.HandleHandshake(Handshake handshake)
     {
-        Refusal? refusal;
-        lock (_formationLock)
+        HandshakeRejection? rejection;
+        lock (_bootstrapLock)
         {
             if (_isClosed)
             {
-                return Member.Stopping;
+                return Member.StoppingMessage;
             }
 
-            var (state, roster) = (_formation.State, _formation.Identity.Roster);
-            _formation.FlushedRecord = Volatile.Read(ref _flushedRecord);
-            UpdateStatus();
-            refusal = _formation.Take(hello);
-            refusal =
-                hello.Level < _level
-                    ? new Refusal(
-                        $"Member {hello.From} runs a version that knows less than this cluster uses. Update it."
+            var (state, configuration) = (_bootstrap.State, _bootstrap.Identity.Configuration);
+            _bootstrap.FlushedRecord = Volatile.Read(ref _flushedRecord);
+            UpdateBootstrapStatus();
+            rejection = _bootstrap.HandleHandshake(handshake);
+            rejection =
+                handshake.MaxFeatureLevel < _featureLevel
+                    ? new HandshakeRejection(
+                        $"Member {handshake.From} runs a version that knows less than this cluster uses. Update it."
                     )
-                    : refusal;
+                    : rejection;
             try
             {
-                KeepIdentity();
+                PersistIdentity();
             }
-            catch (DiskFullException) when (state == FormationState.Formed && _formation.State == state)
+            catch (DiskFullException) when (state == BootstrapState.Bootstrapped && _bootstrap.State == state)
             {
                 // Only the roster is newer, which the order tells again after a restart. It is written with the next
                 // change.
@@ -476,181 +493,188 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
                 return failure.Message;
             }
 
-            if (_formation.State != state)
+            if (_bootstrap.State != state)
             {
-                FormationChanged();
+                OnBootstrapStateChanged();
             }
 
-            var hasMoved = refusal is null && _links.Told(hello);
-            if (hasMoved || _formation.Identity.Roster != roster)
+            var addressChanged = rejection is null && _peerLinks.RecordHandshake(handshake);
+            if (addressChanged || _bootstrap.Identity.Configuration != configuration)
             {
-                RosterChanged();
+                UpdatePeerConnections();
             }
 
-            Greeted(hello.From, refusal);
+            RecordHandshake(handshake.From, rejection);
         }
 
-        if (refusal is null or { IsForLeader: true })
+        if (rejection is null or { ShouldNotifyLeader: true })
         {
-            PostQuietly(new GreetedInput(hello));
+            Post(new HandshakeInput(handshake));
         }
 
-        if (hello.IsOldCopy)
+        if (handshake.IsRolledBack)
         {
-            PostQuietly(new OldCopyInput(hello.From));
+            Post(new PeerRolledBackInput(handshake.From));
         }
 
-        if (_refusals.Note(hello.From, refusal))
+        if (_peerRejections.Record(handshake.From, rejection))
         {
-            LogRefused(hello.From.Value, refusal!.Reason, Self.Value, _options.DataDirectory);
+            LogPeerRejected(handshake.From.Value, rejection!.Reason, Self.Value, _options.DataDirectory);
         }
 
-        return refusal?.Reason;
+        return rejection?.Reason;
     }
 
-    void IPeerHost.LinkUp(MemberId peer) => PostQuietly(new LinkUpInput(peer));
+    void IPeerHost.OnLinkUp(MemberId peer) => Post(new PeerConnectedInput(peer));
 
-    void IPeerHost.LinkDown(MemberId peer) => PostQuietly(new LinkDownInput(peer));
+    void IPeerHost.OnLinkDown(MemberId peer) => Post(new PeerDisconnectedInput(peer));
 
-    ValueTask IPeerHost.TakeAsync(MemberId from, PeerMessage message) =>
-        _inbox.Writer.WriteAsync(new PeerInput(from, message), _stop.Token);
+    ValueTask IPeerHost.HandleMessageAsync(MemberId from, PeerMessage message) =>
+        _inbox.Writer.WriteAsync(new PeerMessageInput(from, message), _stop.Token);
 
-    private void KeepIdentity()
+    private void PersistIdentity()
     {
-        if (!ReferenceEquals(_formation.Identity, _directory.Identity))
+        if (!ReferenceEquals(_bootstrap.Identity, _directory.Identity))
         {
-            _directory.Keep(_formation.Identity);
+            _directory.UpdateIdentity(_bootstrap.Identity);
         }
 
-        if (_formation.State != FormationState.Forming)
+        if (_bootstrap.State != BootstrapState.Bootstrapping)
         {
-            _decided.TrySetResult();
+            _bootstrapDecided.TrySetResult();
         }
 
         if (
-            _formation.State != FormationState.Formed
-            || !_formed.TrySetResult()
-            || !_isNew
-            || _options.Carrier is not null
+            _bootstrap.State != BootstrapState.Bootstrapped
+            || !_bootstrapped.TrySetResult()
+            || !_isNewDirectory
+            || _options.BackendFactory is not null
         )
         {
             return;
         }
 
-        if (_formation.Identity.Roster is { Version: > 0, Cluster: var cluster })
+        if (_bootstrap.Identity.Configuration is { Version: > 0, ClusterId: var cluster })
         {
             LogJoined(Self.Value, cluster);
         }
         else
         {
-            var asked = _options.SettingPrefix == "--"; // With --bootstrap somebody has asked for a new cluster; inside a program it just begins.
-            LogBegun(asked ? LogLevel.Information : LogLevel.Warning, _options.DataDirectory, _options.SettingPrefix);
+            var isExplicitBootstrap = _options.SettingPrefix == "--"; // With --bootstrap somebody has asked for a new cluster; inside a program it just begins.
+            LogNewCluster(
+                isExplicitBootstrap ? LogLevel.Information : LogLevel.Warning,
+                _options.DataDirectory,
+                _options.SettingPrefix
+            );
         }
     }
 
     /// <summary>Once every peer has greeted, nobody remembers anything of this directory that is not in it.</summary>
-    private void Greeted(MemberId peer, Refusal? refusal)
+    private void RecordHandshake(MemberId peer, HandshakeRejection? rejection)
     {
-        if (refusal is null && _greeted.Add(peer) && _greeted.Count == _links.Count)
+        if (rejection is null && _handshakenPeers.Add(peer) && _handshakenPeers.Count == _peerLinks.Count)
         {
-            _allGreeted.TrySetResult();
+            _allHandshakesCompleted.TrySetResult();
         }
     }
 
-    private void FormationChanged()
+    private void OnBootstrapStateChanged()
     {
-        switch (_formation.State)
+        switch (_bootstrap.State)
         {
-            case FormationState.Emptied:
-                LogEmptied(_options.DataDirectory, _formation.FoundCluster, Self.Value);
+            case BootstrapState.DataLost:
+                LogDataLost(_options.DataDirectory, _bootstrap.DiscoveredClusterId, Self.Value);
                 break;
-            case FormationState.NotFormed when _options.Bootstrap:
-                LogBootstrapSkipped(_formation.FoundCluster, _options.SettingPrefix);
+            case BootstrapState.NotBootstrapped when _options.Bootstrap:
+                LogBootstrapSkipped(_bootstrap.DiscoveredClusterId, _options.SettingPrefix);
                 break;
-            case FormationState.Duplicate:
-                StopDuplicate();
+            case BootstrapState.DuplicateCluster:
+                StopDuplicateCluster();
                 break;
-            case FormationState.Removed:
+            case BootstrapState.Removed:
                 LogRemoved(_options.DataDirectory);
-                _turns.Cancel();
+                _eventLoopStop.Cancel();
                 break;
-            case FormationState.Replaced:
-                _turns.Cancel();
-                _formed.TrySetResult(); // An older copy never came that far.
-                PostQuietly(new WakeInput());
+            case BootstrapState.Replaced:
+                _eventLoopStop.Cancel();
+                _bootstrapped.TrySetResult(); // An older copy never came that far.
+                Post(new WakeInput());
                 break;
-            case FormationState.OldCopy:
-                LogOldCopy(_options.DataDirectory);
-                _turns.Cancel();
+            case BootstrapState.RolledBack:
+                LogDirectoryRolledBack(_options.DataDirectory);
+                _eventLoopStop.Cancel();
                 break;
         }
     }
 
     // A duplicate rejects requests at once, although its event loop stops only after the discovery has been saved.
-    private Failure? NotRunning() =>
-        _view is not null
-        && !_draining
-        && !_turns.IsCancellationRequested
-        && _formation.State != FormationState.Duplicate
+    private Failure? GetNotRunningFailure() =>
+        _lastInfo is not null
+        && !_isDraining
+        && !_eventLoopStop.IsCancellationRequested
+        && _bootstrap.State != BootstrapState.DuplicateCluster
             ? null
-            : new Failure(FailureKind.NotDone, ReasonNotRunning());
+            : new Failure(FailureKind.Unavailable, GetNotRunningReason());
 
     /// <summary>Gives a request to the loop, or says why not.</summary>
-    private Failure? Offer(MemberInput request) =>
-        NotRunning()
+    private Failure? EnqueueRequest(MemberInput request) =>
+        GetNotRunningFailure()
         ?? (
-            _carrier?.Refuses(request) is { } reason ? new Failure(FailureKind.NotDone, reason)
+            _backend?.GetUnavailableReason(request) is { } reason ? new Failure(FailureKind.Unavailable, reason)
             : _inbox.Writer.TryWrite(request) ? null
-            : (Failure?)NotTaken()
+            : (Failure?)GetEnqueueFailure()
         );
 
     /// <summary>The member has stopped meanwhile, or its inbox is full.</summary>
-    private Failure NotTaken()
+    private Failure GetEnqueueFailure()
     {
-        if (NotRunning() is { } stopped)
+        if (GetNotRunningFailure() is { } stopped)
         {
             return stopped;
         }
 
-        Metrics.Busy();
-        return new Failure(FailureKind.NotDone, "Busy: the inbox of this member is full. Retry after a moment.");
+        Metrics.RecordBusyRejection();
+        return new Failure(FailureKind.Unavailable, "Busy: the inbox of this member is full. Retry after a moment.");
     }
 
     /// <summary>The loop has ended by itself, which is told in a moment.</summary>
     private bool HasFailed =>
-        _turns.IsCancellationRequested
-        && _formation.State
+        _eventLoopStop.IsCancellationRequested
+        && _bootstrap.State
             is not (
-                FormationState.OldCopy
-                or FormationState.Removed
-                or FormationState.Replaced
-                or FormationState.Duplicate
+                BootstrapState.RolledBack
+                or BootstrapState.Removed
+                or BootstrapState.Replaced
+                or BootstrapState.DuplicateCluster
             );
 
     /// <summary>Why the member takes no requests, in one sentence or two.</summary>
-    public string ReasonNotRunning() =>
-        (_formation.State, _draining || _ended.Task.IsCompleted || _stop.IsCancellationRequested || HasFailed) switch
+    public string GetNotRunningReason() =>
+        (
+            _bootstrap.State,
+            _isDraining || _stopped.Task.IsCompleted || _stop.IsCancellationRequested || HasFailed
+        ) switch
         {
             (_, true) => "This member is stopping. Send the request to another member.",
-            (FormationState.Formed, _) => "This member is starting. Retry after a moment.",
-            (FormationState.Damaged or FormationState.Replaced, _) =>
-                $"{_damage} This member takes no part until the others, a majority of them, go on without its directory. Then it begins with an empty one.".TrimStart(),
-            (FormationState.Forming, _) => DescribeBootstrap(),
-            (FormationState.Duplicate, _) => DescribeDuplicate(),
-            (FormationState.NotFormed, _) when _formation.FoundCluster != Guid.Empty =>
-                $"This member is no member of cluster {_formation.FoundCluster} yet. Have it join: ordo cluster add {MemberAddress.Of(Configured.PeerEndPoint)}",
-            (FormationState.Removed, _) =>
+            (BootstrapState.Bootstrapped, _) => "This member is starting. Retry after a moment.",
+            (BootstrapState.Corrupt or BootstrapState.Replaced, _) =>
+                $"{_corruptionDetail} This member takes no part until the others, a majority of them, go on without its directory. Then it begins with an empty one.".TrimStart(),
+            (BootstrapState.Bootstrapping, _) => DescribeBootstrapProgress(),
+            (BootstrapState.DuplicateCluster, _) => DescribeDuplicateCluster(),
+            (BootstrapState.NotBootstrapped, _) when _bootstrap.DiscoveredClusterId != Guid.Empty =>
+                $"This member is no member of cluster {_bootstrap.DiscoveredClusterId} yet. Have it join: ordo cluster add {MemberAddress.Format(ConfiguredSelf.PeerEndPoint)}",
+            (BootstrapState.Removed, _) =>
                 "This member was removed from the cluster, or another directory has its place. To have it join again, start it with an empty directory"
                     + $" and {_options.SettingPrefix}bootstrap off.",
-            (FormationState.NotFormed, _) =>
+            (BootstrapState.NotBootstrapped, _) =>
                 $"No cluster is formed in this directory. Start every member once with {_options.SettingPrefix}bootstrap.",
-            (FormationState.OldCopy, _) =>
+            (BootstrapState.RolledBack, _) =>
                 "The directory of this member is an older copy of the one it had, which had acknowledged more: it does not vote. Give it back its newest directory.",
             _ =>
-                $"The directory of this member is empty, but cluster {_formation.FoundCluster} knows another one: it does not vote. Put its directory back, or, if that is lost: ordo cluster replace {Self}",
+                $"The directory of this member is empty, but cluster {_bootstrap.DiscoveredClusterId} knows another one: it does not vote. Put its directory back, or, if that is lost: ordo cluster replace {Self}",
         };
 
-    private void PostQuietly(MemberInput input)
+    private void Post(MemberInput input)
     {
         if (!_inbox.Writer.TryWrite(input))
         {

@@ -15,7 +15,7 @@ internal sealed record MemberHostOptions : MemberSettings
     public MemberHostOptions(MemberSettings settings)
         : base(settings) { }
 
-    public required int Self { get; init; }
+    public required int SelfId { get; init; }
 
     /// <summary>All configured members, this one included.</summary>
     public required IReadOnlyList<ConfiguredMember> Members { get; init; }
@@ -34,12 +34,12 @@ internal sealed record MemberHostOptions : MemberSettings
     /// <summary>
     /// Gives the certificates as they are now, with which members speak TLS to each other; null when they do not.
     /// </summary>
-    public Func<MemberCertificates>? Certificates { get; init; }
+    public Func<MemberCertificates>? CertificateProvider { get; init; }
 
     /// <summary>
     /// Connects the member to what orders in the place of the members; null when they do that themselves.
     /// </summary>
-    public Func<CarrierMember, ICarrier>? Carrier { get; init; }
+    public Func<LogBackendContext, ILogBackend>? BackendFactory { get; init; }
 
     /// <summary>Whether a first admin is configured, so that the cluster must never serve without users.</summary>
     public bool HasFirstAdmin { get; init; }

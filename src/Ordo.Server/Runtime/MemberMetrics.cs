@@ -20,7 +20,7 @@ internal sealed class MemberMetrics : IDisposable
     private const double MicrosecondsPerSecond = 1_000_000;
 
     /// <summary>From the flush of a fast disk to one that costs the leader its place.</summary>
-    private static readonly InstrumentAdvice<double> Seconds = new()
+    private static readonly InstrumentAdvice<double> DurationBuckets = new()
     {
         HistogramBucketBoundaries =
         [
@@ -46,51 +46,51 @@ internal sealed class MemberMetrics : IDisposable
     private readonly Lock _lock = new();
     private readonly Histogram<double> _requestDuration;
     private readonly Histogram<double> _flushDuration;
-    private MemberFigures? _figures;
-    private IReadOnlyList<(int Member, long Applied)> _others = [];
+    private MemberStats? _statistics;
+    private IReadOnlyList<(int Member, long Applied)> _peerAppliedIndexes = [];
     private long _flushes;
     private long _flushedBytes;
     private long _flushMicroseconds;
     private long _flushMaxMicroseconds;
-    private long _turns;
+    private long _steps;
     private long _inputs;
-    private long _refused;
+    private long _busyRejections;
     private long _framesSent;
     private long _bytesSent;
     private long _snapshots;
-    private long _snapshotsWithoutRoom;
+    private long _snapshotDiskFullErrors;
     private long _repairs;
 
     public MemberMetrics(int member = 0)
     {
-        Meter = new Meter(MeterName, ProductVersion.Text, [new("member", member)]);
+        Meter = new Meter(MeterName, ProductVersion.InformationalVersion, [new("member", member)]);
         _requestDuration = Meter.CreateHistogram(
             "ordo.request.duration",
             "s",
             "How long commands and linearizable reads of clients took here, whichever way they came.",
             tags: null,
-            Seconds
+            DurationBuckets
         );
         _flushDuration = Meter.CreateHistogram(
             "ordo.flush.duration",
             "s",
             "How long each flush of the log took.",
             tags: null,
-            Seconds
+            DurationBuckets
         );
         Meter.CreateObservableGauge(
             "ordo.build.info",
-            () => Labelled(1, "version", ProductVersion.Text),
+            () => CreateMeasurement(1, "version", ProductVersion.InformationalVersion),
             description: "Always 1; the label is the version of the program."
         );
         Meter.CreateObservableGauge(
             "ordo.running",
-            () => Figures is null ? 0 : 1,
+            () => Statistics is null ? 0 : 1,
             description: "1 while the member takes part in its cluster."
         );
-        TellOrder();
-        TellState();
-        TellWork();
+        RegisterRaftMetrics();
+        RegisterStateMetrics();
+        RegisterActivityMetrics();
     }
 
     /// <summary>For whoever has more to tell of the same member.</summary>
@@ -99,28 +99,28 @@ internal sealed class MemberMetrics : IDisposable
     /// <summary>
     /// When the loop began to answer those of its newest turn: one look at the clock for all of them.
     /// </summary>
-    internal Instant AnsweringAt { get; set; }
+    internal Instant ResponseTimestamp { get; set; }
 
     internal MemberTraces Traces { get; } = new();
 
     /// <summary>Whether somebody wants to know how long requests take: else no clock is read for them.</summary>
-    internal bool IsTimed => _requestDuration.Enabled;
+    internal bool IsRequestTimingEnabled => _requestDuration.Enabled;
 
-    public long Snapshots => Interlocked.Read(ref _snapshots);
+    public long SnapshotCount => Interlocked.Read(ref _snapshots);
 
     /// <summary>How many snapshots, own and received ones, could not be written because the disk was full.</summary>
-    public long SnapshotsWithoutRoom => Interlocked.Read(ref _snapshotsWithoutRoom);
+    public long SnapshotDiskFullCount => Interlocked.Read(ref _snapshotDiskFullErrors);
 
     /// <summary>How often something on the disk was found damaged while the member ran, and written anew.</summary>
-    public long Repairs => Interlocked.Read(ref _repairs);
+    public long RepairCount => Interlocked.Read(ref _repairs);
 
-    private MemberFigures? Figures
+    private MemberStats? Statistics
     {
         get
         {
             lock (_lock)
             {
-                return _figures;
+                return _statistics;
             }
         }
     }
@@ -128,70 +128,71 @@ internal sealed class MemberMetrics : IDisposable
     public void Dispose() => Meter.Dispose();
 
     /// <summary>Leaves where the member stands after a turn; null when it takes no part any more.</summary>
-    internal void Stands(in MemberFigures? figures)
+    internal void SetStatistics(in MemberStats? statistics)
     {
         lock (_lock)
         {
-            _figures = figures;
+            _statistics = statistics;
         }
     }
 
     /// <summary>Leaves how far the other members were, as they last told.</summary>
-    internal void Heard(IReadOnlyList<(int Member, long Applied)> others) => Volatile.Write(ref _others, others);
+    internal void SetPeerAppliedIndexes(IReadOnlyList<(int Member, long Applied)> peers) =>
+        Volatile.Write(ref _peerAppliedIndexes, peers);
 
-    internal void Flushed(TimeSpan time, long bytesSoFar)
+    internal void RecordFlush(TimeSpan duration, long totalBytes)
     {
-        var microseconds = (long)time.TotalMicroseconds;
+        var microseconds = (long)duration.TotalMicroseconds;
         Interlocked.Increment(ref _flushes);
-        Interlocked.Exchange(ref _flushedBytes, bytesSoFar);
+        Interlocked.Exchange(ref _flushedBytes, totalBytes);
         Interlocked.Add(ref _flushMicroseconds, microseconds);
         if (microseconds > Interlocked.Read(ref _flushMaxMicroseconds))
         {
             Interlocked.Exchange(ref _flushMaxMicroseconds, microseconds); // One writer: the storage thread.
         }
 
-        Record(_flushDuration, time.TotalSeconds);
-        Traces.Flushed(time);
+        RecordSafely(_flushDuration, duration.TotalSeconds);
+        Traces.RecordFlush(duration);
     }
 
     /// <summary>A request is over. One that the loop never saw took no time.</summary>
     /// <param name="error">Why it did not end well, in one word; null when it did.</param>
-    internal void Answered(string operation, string? error, Instant askedAt)
+    internal void RecordRequest(string operation, string? error, Instant startedAt)
     {
-        var seconds = Math.Max(0, (AnsweringAt - askedAt).TotalSeconds);
+        var seconds = Math.Max(0, (ResponseTimestamp - startedAt).TotalSeconds);
         if (error is null)
         {
-            Record(_requestDuration, seconds, new KeyValuePair<string, object?>("operation", operation));
+            RecordSafely(_requestDuration, seconds, new KeyValuePair<string, object?>("operation", operation));
         }
         else
         {
-            Record(_requestDuration, seconds, new("operation", operation), new("error.type", error));
+            RecordSafely(_requestDuration, seconds, new("operation", operation), new("error.type", error));
         }
     }
 
-    internal void Turned(int inputs)
+    internal void RecordStep(int inputs)
     {
-        Interlocked.Increment(ref _turns);
+        Interlocked.Increment(ref _steps);
         Interlocked.Add(ref _inputs, inputs);
     }
 
-    internal void Busy() => Interlocked.Increment(ref _refused);
+    internal void RecordBusyRejection() => Interlocked.Increment(ref _busyRejections);
 
-    internal void Sent(int frames, int bytes)
+    internal void RecordFramesSent(int frames, int bytes)
     {
         Interlocked.Add(ref _framesSent, frames);
         Interlocked.Add(ref _bytesSent, bytes);
     }
 
-    internal void SnapshotSaved() => Interlocked.Increment(ref _snapshots);
+    internal void RecordSnapshotSaved() => Interlocked.Increment(ref _snapshots);
 
-    internal void DamageFound() => Interlocked.Increment(ref _repairs);
+    internal void RecordRepair() => Interlocked.Increment(ref _repairs);
 
-    internal void SnapshotLackedRoom() => Interlocked.Increment(ref _snapshotsWithoutRoom);
+    internal void RecordSnapshotDiskFull() => Interlocked.Increment(ref _snapshotDiskFullErrors);
 
     // Listeners are the program's, and may throw; the loop and the log's thread must not end by that. As a task that
     // nobody waits for, a listener's exception goes to TaskScheduler.UnobservedTaskException.
-    private static void Record(
+    private static void RecordSafely(
         Histogram<double> histogram,
         double value,
         params ReadOnlySpan<KeyValuePair<string, object?>> tags
@@ -209,59 +210,70 @@ internal sealed class MemberMetrics : IDisposable
         }
     }
 
-    private void TellOrder()
+    private void RegisterRaftMetrics()
     {
-        Gauge("ordo.term", "The current term.", now => now.Term);
-        Gauges("ordo.role", "1 for the role this member has.", now =>
-            Enum.GetValues<OrderRole>()
-                .Select(role => Labelled(role == now.Role ? 1 : 0, "role", ClusterView.NameOf(role)))
+        AddGauge("ordo.term", "The current term.", stats => stats.Term);
+        AddLabeledGauge("ordo.role", "1 for the role this member has.", stats =>
+            Enum.GetValues<ConsensusRole>()
+                .Select(role => CreateMeasurement(role == stats.Role ? 1 : 0, "role", ClusterStatus.FormatRole(role)))
         );
-        Gauge("ordo.leader", "The leader's id; 0 while none is known.", now => now.Leader);
-        Counter("ordo.leader.changes", "Leaders that this member has followed or been since it started.", now =>
-            now.Leaders
+        AddGauge("ordo.leader", "The leader's id; 0 while none is known.", stats => stats.LeaderId);
+        AddCounter("ordo.leader.changes", "Leaders that this member has followed or been since it started.", stats =>
+            stats.LeaderChanges
         );
-        Gauge("ordo.last_index", "The last entry of the log.", now => now.LastIndex);
-        Gauge("ordo.flushed_index", "The last entry flushed here.", now => now.FlushedIndex);
-        Gauge("ordo.commit_index", "The last entry known to be committed.", now => now.CommitIndex);
-        Gauge("ordo.applied_index", "The last entry applied here.", now => now.AppliedIndex);
-        Gauges("ordo.lag.entries", "Committed entries that a member has not applied, as far as it told.", now =>
-            Volatile
-                .Read(ref _others)
-                .Select(other => Labelled(Math.Max(0, now.CommitIndex - other.Applied), "member", $"{other.Member}"))
+        AddGauge("ordo.last_index", "The last entry of the log.", stats => stats.LastIndex);
+        AddGauge("ordo.flushed_index", "The last entry flushed here.", stats => stats.FlushedIndex);
+        AddGauge("ordo.commit_index", "The last entry known to be committed.", stats => stats.CommitIndex);
+        AddGauge("ordo.applied_index", "The last entry applied here.", stats => stats.AppliedIndex);
+        AddLabeledGauge(
+            "ordo.lag.entries",
+            "Committed entries that a member has not applied, as far as it told.",
+            stats =>
+                Volatile
+                    .Read(ref _peerAppliedIndexes)
+                    .Select(peer =>
+                        CreateMeasurement(Math.Max(0, stats.CommitIndex - peer.Applied), "member", $"{peer.Member}")
+                    )
         );
     }
 
-    private void TellState()
+    private void RegisterStateMetrics()
     {
-        Gauge("ordo.position", "The position of the state: how many commands were delivered ever.", now =>
-            now.Position
+        AddGauge("ordo.position", "The position of the state: how many commands were delivered ever.", stats =>
+            stats.Position
         );
-        Gauge("ordo.sequences", "How many sequences there are.", now => now.Sequences);
-        Gauge("ordo.keys", "The number of stored idempotency keys.", now => now.Keys);
-        Gauge("ordo.register.numbers", "The number of entries in all registers.", now => now.Numbers);
-        Gauge("ordo.topics", "How many topics there are.", now => now.Topics);
-        Gauge("ordo.topic.bytes", "The bytes of all messages and checkpoints.", now => now.TopicBytes, "By");
-        Gauge(
+        AddGauge("ordo.sequences", "How many sequences there are.", stats => stats.SequenceCount);
+        AddGauge("ordo.keys", "The number of stored idempotency keys.", stats => stats.IdempotencyKeyCount);
+        AddGauge("ordo.register.numbers", "The number of entries in all registers.", stats =>
+            stats.RegisteredNumberCount
+        );
+        AddGauge("ordo.topics", "How many topics there are.", stats => stats.TopicCount);
+        AddGauge("ordo.topic.bytes", "The bytes of all messages and checkpoints.", stats => stats.TopicBytes, "By");
+        AddGauge(
             "ordo.quota.used_percent",
             "The used percentage of the cluster quota that is closest to its limit.",
-            now => (long)(100 * now.QuotaUsed)
+            stats => (long)(100 * stats.QuotaUsedFraction)
         );
-        Counter("ordo.ids", "Ids given by the whole cluster, as this member has applied them since it started.", now =>
-            now.IdsGiven
+        AddCounter(
+            "ordo.ids",
+            "Ids given by the whole cluster, as this member has applied them since it started.",
+            stats => stats.IssuedIdCount
         );
-        Counter(
+        AddCounter(
             "ordo.messages",
             "Messages published in the whole cluster, as this member has applied them since it started.",
-            now => now.MessagesPublished
+            stats => stats.PublishedMessageCount
         );
-        Gauge("ordo.pending_commands", "Commands of clients that wait at this member.", now => now.PendingCommands);
-        Gauge("ordo.disk.has_room", "0 while the disk is full.", now => now.DiskHasRoom ? 1 : 0);
+        AddGauge("ordo.pending_commands", "Commands of clients that wait at this member.", stats =>
+            stats.PendingCommandCount
+        );
+        AddGauge("ordo.disk.has_room", "0 while the disk is full.", stats => stats.HasFreeSpace ? 1 : 0);
     }
 
-    private void TellWork()
+    private void RegisterActivityMetrics()
     {
-        Counter("ordo.flushes", "Flushes of the log.", () => Interlocked.Read(ref _flushes));
-        Counter(
+        AddCounter("ordo.flushes", "Flushes of the log.", () => Interlocked.Read(ref _flushes));
+        AddCounter(
             "ordo.flushed",
             "Bytes of log records that the flushes made durable.",
             () => Interlocked.Read(ref _flushedBytes),
@@ -279,32 +291,49 @@ internal sealed class MemberMetrics : IDisposable
             "s",
             "The longest flush."
         );
-        Counter("ordo.turns", "Turns of the member's loop.", () => Interlocked.Read(ref _turns));
-        Counter("ordo.inputs", "Inputs that the turns took in.", () => Interlocked.Read(ref _inputs));
-        Counter("ordo.refused", "Requests refused because the inbox was full.", () => Interlocked.Read(ref _refused));
-        Counter("ordo.peer.frames_sent", "Frames sent to peers.", () => Interlocked.Read(ref _framesSent));
-        Counter("ordo.peer.bytes_sent", "Bytes sent to peers.", () => Interlocked.Read(ref _bytesSent));
-        Counter("ordo.snapshots", "Snapshots written.", () => Snapshots);
-        Counter("ordo.snapshots.without_room", "Snapshots that found no room on the disk.", () => SnapshotsWithoutRoom);
-        Counter("ordo.repairs", "Files found damaged while the member ran, and written anew.", () => Repairs);
+        AddCounter("ordo.turns", "Turns of the member's loop.", () => Interlocked.Read(ref _steps));
+        AddCounter("ordo.inputs", "Inputs that the turns took in.", () => Interlocked.Read(ref _inputs));
+        AddCounter("ordo.refused", "Requests refused because the inbox was full.", () =>
+            Interlocked.Read(ref _busyRejections)
+        );
+        AddCounter("ordo.peer.frames_sent", "Frames sent to peers.", () => Interlocked.Read(ref _framesSent));
+        AddCounter("ordo.peer.bytes_sent", "Bytes sent to peers.", () => Interlocked.Read(ref _bytesSent));
+        AddCounter("ordo.snapshots", "Snapshots written.", () => SnapshotCount);
+        AddCounter("ordo.snapshots.without_room", "Snapshots that found no room on the disk.", () =>
+            SnapshotDiskFullCount
+        );
+        AddCounter("ordo.repairs", "Files found damaged while the member ran, and written anew.", () => RepairCount);
     }
 
-    private void Counter(string name, string what, Func<long> value, string? unit = null) =>
-        Meter.CreateObservableCounter(name, value, unit, what);
+    private void AddCounter(string name, string description, Func<long> value, string? unit = null) =>
+        Meter.CreateObservableCounter(name, value, unit, description);
 
     // What the loop knows is told while the member takes part, and else not at all.
-    private void Counter(string name, string what, Func<MemberFigures, long> value) =>
-        Meter.CreateObservableCounter(name, () => Told(now => [new Measurement<long>(value(now))]), unit: null, what);
+    private void AddCounter(string name, string description, Func<MemberStats, long> value) =>
+        Meter.CreateObservableCounter(
+            name,
+            () => Observe(stats => [new Measurement<long>(value(stats))]),
+            unit: null,
+            description
+        );
 
-    private void Gauge(string name, string what, Func<MemberFigures, long> value, string? unit = null) =>
-        Meter.CreateObservableGauge(name, () => Told(now => [new Measurement<long>(value(now))]), unit, what);
+    private void AddGauge(string name, string description, Func<MemberStats, long> value, string? unit = null) =>
+        Meter.CreateObservableGauge(
+            name,
+            () => Observe(stats => [new Measurement<long>(value(stats))]),
+            unit,
+            description
+        );
 
-    private void Gauges(string name, string what, Func<MemberFigures, IEnumerable<Measurement<long>>> values) =>
-        Meter.CreateObservableGauge(name, () => Told(values), unit: null, what);
+    private void AddLabeledGauge(
+        string name,
+        string description,
+        Func<MemberStats, IEnumerable<Measurement<long>>> values
+    ) => Meter.CreateObservableGauge(name, () => Observe(values), unit: null, description);
 
-    private IEnumerable<Measurement<long>> Told(Func<MemberFigures, IEnumerable<Measurement<long>>> values) =>
-        Figures is { } now ? values(now) : [];
+    private IEnumerable<Measurement<long>> Observe(Func<MemberStats, IEnumerable<Measurement<long>>> values) =>
+        Statistics is { } stats ? values(stats) : [];
 
-    private static Measurement<long> Labelled(long value, string label, string text) =>
-        new(value, new KeyValuePair<string, object?>(label, text));
+    private static Measurement<long> CreateMeasurement(long value, string label, string labelValue) =>
+        new(value, new KeyValuePair<string, object?>(label, labelValue));
 }

@@ -14,7 +14,7 @@ public record MemberSettings
 
     /// <summary>How often a leader shows that it lives (<c>election:heartbeatMs</c>).</summary>
     /// <remarks>1 ms to half of the shortest time-out. Default 50 ms.</remarks>
-    public TimeSpan Heartbeat { get; set; } = TimeSpan.FromMilliseconds(50);
+    public TimeSpan HeartbeatInterval { get; set; } = TimeSpan.FromMilliseconds(50);
 
     /// <summary>
     /// How long a member with an empty data directory listens for an existing cluster before it takes part in
@@ -38,7 +38,7 @@ public record MemberSettings
     /// <remarks>
     /// 1 MiB to 1 GiB. Default 256 MiB. The quota is lower if a member has too little memory or a lower setting.
     /// </remarks>
-    public long TopicRoom { get; set; } = 256L * 1024 * 1024;
+    public long MaxTopicBytes { get; set; } = 256L * 1024 * 1024;
 
     /// <summary>The heap size in bytes that this member plans for (<c>quotas:memoryBytes</c>).</summary>
     /// <remarks>
@@ -57,5 +57,5 @@ public record MemberSettings
     /// The most commands, and the most reads, that wait for their outcome at once (<c>requests:maxPending</c>).
     /// </summary>
     /// <remarks>1 to 65 536. Default 16 384.</remarks>
-    public int MaxPending { get; set; } = 16_384;
+    public int MaxPendingRequests { get; set; } = 16_384;
 }

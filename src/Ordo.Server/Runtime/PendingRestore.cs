@@ -12,16 +12,16 @@ namespace Ordo.Server.Runtime;
 /// </remarks>
 internal sealed class PendingRestore : IDisposable
 {
-    internal const string MarkerName = "restoring";
+    internal const string MarkerFileName = "restoring";
 
     private readonly IDisk _disk;
     private readonly StorageLock _lock;
     private bool _canCancel;
 
-    private PendingRestore(IDisk disk, StorageLock held) => (_disk, _lock) = (disk, held);
+    private PendingRestore(IDisk disk, StorageLock storageLock) => (_disk, _lock) = (disk, storageLock);
 
     /// <summary>Whether a restore into a directory has begun and has not finished.</summary>
-    public static bool ExistsIn(string path) => File.Exists(Path.Combine(path, MarkerName));
+    public static bool ExistsIn(string path) => File.Exists(Path.Combine(path, MarkerFileName));
 
     /// <summary>The message for a directory for which <see cref="ExistsIn"/> is true.</summary>
     public static string DescribeUnfinished(string path) =>
@@ -35,10 +35,10 @@ internal sealed class PendingRestore : IDisposable
     /// <exception cref="StorageException">Another process uses the directory.</exception>
     public static PendingRestore Begin(IDisk disk, string path)
     {
-        var restore = new PendingRestore(disk, StorageLock.Take(disk));
+        var restore = new PendingRestore(disk, StorageLock.Acquire(disk));
         try
         {
-            restore.Mark(path);
+            restore.CreateMarker(path);
             return restore;
         }
         catch
@@ -49,31 +49,36 @@ internal sealed class PendingRestore : IDisposable
     }
 
     /// <summary>Writes the member's files. Those of an interrupted restore are quarantined first.</summary>
-    /// <param name="first">The first member. The others join it as replaced members do.</param>
-    /// <param name="roster">The result of <see cref="RestoredCluster.Begin"/>.</param>
+    /// <param name="firstMember">The first member. The others join it as replaced members do.</param>
+    /// <param name="configuration">The result of <see cref="ClusterRestore.InitializeState"/>.</param>
     /// <param name="state">The state that was passed to it.</param>
     /// <param name="predecessor">The ID of the cluster that the state comes from, or an empty ID.</param>
-    public void Write(MemberId first, Roster roster, OrdoState state, Guid predecessor = default)
+    public void Write(
+        MemberId firstMember,
+        ClusterConfiguration configuration,
+        OrdoState state,
+        Guid predecessor = default
+    )
     {
         _canCancel = false;
-        var folder = MemberDirectory.NewFolder();
-        foreach (var name in _disk.List().Where(name => name is not (StorageLock.FileName or MarkerName)))
+        var folder = MemberDirectory.NewQuarantineFolderName();
+        foreach (var name in _disk.ListFiles().Where(name => name is not (StorageLock.FileName or MarkerFileName)))
         {
-            _disk.SetAside(name, folder);
+            _disk.Quarantine(name, folder);
         }
 
         _disk.FlushDirectory();
         var random = (uint)Random.Shared.Next();
-        MemberDirectory.Save(
+        MemberDirectory.SaveIdentity(
             _disk,
-            RestoredCluster.WriteStorage(_disk, first, roster, state, new WalOptions(), random, predecessor)
+            ClusterRestore.WriteStorage(_disk, firstMember, configuration, state, new WalOptions(), random, predecessor)
         );
     }
 
     /// <summary>Removes the marker, so that the member may start. Everything else must be durable by now.</summary>
     public void Complete()
     {
-        _disk.Delete(MarkerName);
+        _disk.Delete(MarkerFileName);
         _disk.FlushDirectory();
     }
 
@@ -83,7 +88,7 @@ internal sealed class PendingRestore : IDisposable
     {
         if (_canCancel)
         {
-            _disk.Delete(MarkerName);
+            _disk.Delete(MarkerFileName);
             _disk.Delete(StorageLock.FileName);
             _disk.FlushDirectory();
         }
@@ -93,17 +98,17 @@ internal sealed class PendingRestore : IDisposable
 
     public void Dispose() => _lock.Dispose();
 
-    private void Mark(string path)
+    private void CreateMarker(string path)
     {
-        var names = _disk.List();
-        if (!names.Contains(MarkerName))
+        var names = _disk.ListFiles();
+        if (!names.Contains(MarkerFileName))
         {
             if (names.Any(name => name != StorageLock.FileName))
             {
                 throw new MemberInvariantException($"{path} is in use. Restore into an empty directory.");
             }
 
-            _disk.Create(MarkerName).Dispose();
+            _disk.Create(MarkerFileName).Dispose();
             _canCancel = true;
         }
 

@@ -4,45 +4,45 @@ using Ordo.Replication;
 
 namespace Ordo.Server.Runtime;
 
-/// <summary>The one thread that writes a member's log: it drives <see cref="LogDuties"/> in real time.</summary>
+/// <summary>The one thread that writes a member's log: it drives <see cref="LogWorker"/> in real time.</summary>
 internal sealed class StorageThread : IDisposable
 {
-    private readonly LogDuties _duties;
-    private readonly Action<Exception> _failed;
-    private readonly LogJobs _jobs = new();
+    private readonly LogWorker _logWorker;
+    private readonly Action<Exception> _onFailure;
+    private readonly LogJobQueue _jobs = new();
     private readonly Thread _thread;
-    private long _flushBegan;
+    private long _flushStartedAt;
 
     public StorageThread(
         MemberStorage storage,
         MemberMetrics metrics,
         string name,
         Action<MemberInput> report,
-        Action<Exception> failed
+        Action<Exception> onFailure
     )
     {
-        _duties = new LogDuties(storage, input =>
+        _logWorker = new LogWorker(storage, input =>
         {
             if (input is PersistedInput)
             {
-                metrics.Flushed(Stopwatch.GetElapsedTime(_flushBegan), storage.FlushedBytes); // Before anybody is answered for it.
+                metrics.RecordFlush(Stopwatch.GetElapsedTime(_flushStartedAt), storage.FlushedBytes); // Before anybody is answered for it.
             }
 
             report(input);
         });
-        _failed = failed;
+        _onFailure = onFailure;
         _thread = new Thread(Run) { IsBackground = true, Name = name };
         _thread.Start();
     }
 
     public void Write(LogRecord record) => _jobs.Add(new LogJob(record, default));
 
-    public void ReleaseUpTo(LogIndex snapshot) => _jobs.Add(new LogJob(Write: null, snapshot));
+    public void ReleaseUpTo(LogIndex snapshotIndex) => _jobs.Add(new LogJob(Record: null, snapshotIndex));
 
     /// <summary>Lets what was given be written, and ends.</summary>
     public void Dispose()
     {
-        _jobs.End();
+        _jobs.CompleteAdding();
         _thread.Join();
     }
 
@@ -50,36 +50,36 @@ internal sealed class StorageThread : IDisposable
     {
         try
         {
-            while (!_jobs.HasEnded)
+            while (!_jobs.IsCompleted)
             {
                 var wait = Step();
-                while (_jobs.TryTake(out var job, wait))
+                while (_jobs.TryDequeue(out var job, wait))
                 {
-                    _duties.Take(job);
+                    _logWorker.AddJob(job);
                     wait = TimeSpan.Zero;
                 }
             }
 
-            _duties.Finish();
+            _logWorker.Drain();
         }
 #pragma warning disable CA1031 // Whatever went wrong with the disk, the member stops with it (PROMISES 7); nothing is swallowed.
         catch (Exception failure)
 #pragma warning restore CA1031
         {
-            _failed(failure);
+            _onFailure(failure);
         }
     }
 
     /// <summary>Does the next piece of work; gives how long to wait for a job before the one after it.</summary>
     private TimeSpan Step()
     {
-        switch (_duties.Step())
+        switch (_logWorker.Step())
         {
-            case LogStep.Rest:
-                return _duties.Rest;
-            case LogStep.Flush:
-                _flushBegan = Stopwatch.GetTimestamp();
-                _duties.Flush();
+            case LogWorkerAction.Wait:
+                return _logWorker.WaitTime;
+            case LogWorkerAction.Flush:
+                _flushStartedAt = Stopwatch.GetTimestamp();
+                _logWorker.Flush();
                 return TimeSpan.Zero;
             default:
                 return TimeSpan.Zero;

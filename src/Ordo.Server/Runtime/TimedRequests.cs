@@ -5,56 +5,56 @@ using Ordo.StateMachine;
 namespace Ordo.Server.Runtime;
 
 /// <summary>Tells how long a command took, before its caller hears of the outcome.</summary>
-internal sealed class TimedCommand(ICommandCaller caller, string operation, Instant askedAt, MemberMetrics metrics)
-    : ICommandCaller
+internal sealed class TimedCommand(ICommandCallback caller, string operation, Instant startedAt, MemberMetrics metrics)
+    : ICommandCallback
 {
-    private const string Refused = "refused";
+    private const string RejectedErrorType = "refused";
 
     /// <summary>What a command does, in the words of metrics and traces.</summary>
-    public static string OperationOf(Command command) =>
+    public static string GetOperationName(Command command) =>
         command switch
         {
-            NextCommand => "next",
+            NextIdsCommand => "next",
             PublishCommand => "publish",
             _ => "change",
         };
 
-    public void Done(in CommandResult result)
+    public void OnCompleted(in CommandResult result)
     {
-        metrics.Answered(operation, result.Status == CommandStatus.Ok ? null : Refused, askedAt);
-        caller.Done(result);
+        metrics.RecordRequest(operation, result.Status == CommandStatus.Ok ? null : RejectedErrorType, startedAt);
+        caller.OnCompleted(result);
     }
 
-    public void Failed(in Failure failure)
+    public void OnFailed(in Failure failure)
     {
-        metrics.Answered(operation, ErrorOf(failure), askedAt);
-        caller.Failed(failure);
+        metrics.RecordRequest(operation, GetErrorType(failure), startedAt);
+        caller.OnFailed(failure);
     }
 
     /// <summary>As docs/GUARANTEES.md names the kinds of failure.</summary>
-    public static string ErrorOf(in Failure failure) =>
+    public static string GetErrorType(in Failure failure) =>
         failure.Kind switch
         {
-            FailureKind.NotDone => "not-done",
-            FailureKind.Refused => Refused,
+            FailureKind.Unavailable => "not-done",
+            FailureKind.Rejected => RejectedErrorType,
             _ => "unknown",
         };
 }
 
 /// <summary>The same for a linearizable read.</summary>
-internal sealed class TimedRead(IReadCaller caller, Instant askedAt, MemberMetrics metrics) : IReadCaller
+internal sealed class TimedRead(IReadCallback caller, Instant startedAt, MemberMetrics metrics) : IReadCallback
 {
-    private const string Operation = "read";
+    private const string OperationName = "read";
 
     public void Run(OrdoState state)
     {
-        metrics.Answered(Operation, error: null, askedAt);
+        metrics.RecordRequest(OperationName, error: null, startedAt);
         caller.Run(state);
     }
 
-    public void Failed(in Failure failure)
+    public void OnFailed(in Failure failure)
     {
-        metrics.Answered(Operation, TimedCommand.ErrorOf(failure), askedAt);
-        caller.Failed(failure);
+        metrics.RecordRequest(OperationName, TimedCommand.GetErrorType(failure), startedAt);
+        caller.OnFailed(failure);
     }
 }

@@ -11,39 +11,39 @@ internal sealed class MemberTraces
     /// <summary>The source of every member's spans.</summary>
     public static readonly ActivitySource Source = new(MemberMetrics.MeterName);
 
-    private const int KeptFlushes = 16; // A command sees one or two; one that waits long for a majority need not list them all.
+    private const int MaxRecentFlushes = 16; // A command sees one or two; one that waits long for a majority need not list them all.
 
     private readonly Lock _lock = new();
-    private readonly Queue<(Instant Began, Instant Ended)> _flushes = new(KeptFlushes);
+    private readonly Queue<(Instant Start, Instant End)> _recentFlushes = new(MaxRecentFlushes);
 
     /// <summary>When the loop began its newest turn.</summary>
-    public Instant TurnAt { get; set; }
+    public Instant StepStartedAt { get; set; }
 
     /// <summary>Notes a flush that is over just now.</summary>
-    public void Flushed(TimeSpan time)
+    public void RecordFlush(TimeSpan duration)
     {
         if (!Source.HasListeners())
         {
             return;
         }
 
-        var now = TurnClock.Now;
+        var now = StepClock.Now;
         lock (_lock)
         {
-            if (_flushes.Count == KeptFlushes)
+            if (_recentFlushes.Count == MaxRecentFlushes)
             {
-                _flushes.Dequeue();
+                _recentFlushes.Dequeue();
             }
 
-            _flushes.Enqueue((now + -time, now));
+            _recentFlushes.Enqueue((now + -duration, now));
         }
     }
 
-    public List<(Instant Began, Instant Ended)> FlushesSince(Instant at)
+    public List<(Instant Start, Instant End)> GetFlushesSince(Instant since)
     {
         lock (_lock)
         {
-            return [.. _flushes.Where(flush => flush.Began >= at)];
+            return [.. _recentFlushes.Where(flush => flush.Start >= since)];
         }
     }
 }
@@ -55,37 +55,37 @@ internal sealed class MemberTraces
 /// All spans are made when it is over, of times that were noted, so that a command without a trace costs nothing.
 /// </remarks>
 internal sealed class TracedCommand(
-    ICommandCaller caller,
+    ICommandCallback caller,
     string operation,
     ActivityContext parent,
     int member,
     MemberTraces traces
-) : ICommandCaller
+) : ICommandCallback
 {
-    private readonly Instant _askedAt = TurnClock.Now;
-    private Instant _takenAt = Instant.Forever;
+    private readonly Instant _submittedAt = StepClock.Now;
+    private Instant _dequeuedAt = Instant.DistantFuture;
 
     /// <summary>The loop has it, and begins a turn.</summary>
-    public void Taken() => _takenAt = TurnClock.Now;
+    public void OnDequeued() => _dequeuedAt = StepClock.Now;
 
-    public void Done(in CommandResult result)
+    public void OnCompleted(in CommandResult result)
     {
-        Tell(result.Status == CommandStatus.Ok ? null : $"{result.Status}");
-        caller.Done(result);
+        EmitSpansSafely(result.Status == CommandStatus.Ok ? null : $"{result.Status}");
+        caller.OnCompleted(result);
     }
 
-    public void Failed(in Failure failure)
+    public void OnFailed(in Failure failure)
     {
-        Tell(failure.Reason);
-        caller.Failed(failure);
+        EmitSpansSafely(failure.Reason);
+        caller.OnFailed(failure);
     }
 
-    private void Tell(string? problem)
+    private void EmitSpansSafely(string? error)
     {
         var current = Activity.Current;
         try
         {
-            TellSpans(problem, TurnClock.Now);
+            EmitSpans(error, StepClock.Now);
         }
 #pragma warning disable CA1031 // Listeners are the program's, and may throw: that is told as of a task nobody waits for, and the loop goes on.
         catch (Exception failure)
@@ -97,53 +97,53 @@ internal sealed class TracedCommand(
         Activity.Current = current;
     }
 
-    private void TellSpans(string? problem, Instant now)
+    private void EmitSpans(string? error, Instant now)
     {
-        var wall = DateTimeOffset.UtcNow;
+        var utcNow = DateTimeOffset.UtcNow;
         var kind = parent.IsRemote ? ActivityKind.Server : ActivityKind.Internal;
-        using var command = MemberTraces.Source.StartActivity(
+        using var commandSpan = MemberTraces.Source.StartActivity(
             $"ordo.{operation}",
             kind,
             parent,
-            startTime: At(_askedAt)
+            startTime: ToUtc(_submittedAt)
         );
-        if (command is null)
+        if (commandSpan is null)
         {
             return;
         }
 
-        command.SetTag("ordo.member", member);
-        command.SetStatus(problem is null ? ActivityStatusCode.Unset : ActivityStatusCode.Error, problem);
-        var takenAt = Instant.Min(_takenAt, now);
-        var appliedAt = Instant.Max(takenAt, Instant.Min(traces.TurnAt, now));
-        Add("ordo.queue", _askedAt, takenAt);
+        commandSpan.SetTag("ordo.member", member);
+        commandSpan.SetStatus(error is null ? ActivityStatusCode.Unset : ActivityStatusCode.Error, error);
+        var dequeuedAt = Instant.Min(_dequeuedAt, now);
+        var appliedAt = Instant.Max(dequeuedAt, Instant.Min(traces.StepStartedAt, now));
+        AddSpan("ordo.queue", _submittedAt, dequeuedAt);
         using (
-            var order = MemberTraces.Source.StartActivity(
+            var replicationSpan = MemberTraces.Source.StartActivity(
                 "ordo.order",
                 ActivityKind.Internal,
-                command.Context,
-                startTime: At(takenAt)
+                commandSpan.Context,
+                startTime: ToUtc(dequeuedAt)
             )
         )
         {
-            traces.FlushesSince(takenAt).ForEach(flush => Add("ordo.flush", flush.Began, flush.Ended));
-            order?.SetEndTime(At(appliedAt).UtcDateTime);
+            traces.GetFlushesSince(dequeuedAt).ForEach(flush => AddSpan("ordo.flush", flush.Start, flush.End));
+            replicationSpan?.SetEndTime(ToUtc(appliedAt).UtcDateTime);
         }
 
-        Add("ordo.apply", appliedAt, now);
-        command.SetEndTime(wall.UtcDateTime);
+        AddSpan("ordo.apply", appliedAt, now);
+        commandSpan.SetEndTime(utcNow.UtcDateTime);
 
-        DateTimeOffset At(Instant instant) => wall - (now - instant);
+        DateTimeOffset ToUtc(Instant instant) => utcNow - (now - instant);
 
-        void Add(string name, Instant began, Instant ended)
+        void AddSpan(string name, Instant start, Instant end)
         {
             using var span = MemberTraces.Source.StartActivity(
                 name,
                 ActivityKind.Internal,
                 parentContext: default,
-                startTime: At(began)
+                startTime: ToUtc(start)
             );
-            span?.SetEndTime(At(ended).UtcDateTime);
+            span?.SetEndTime(ToUtc(end).UtcDateTime);
         }
     }
 }

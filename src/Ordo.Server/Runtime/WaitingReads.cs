@@ -9,15 +9,15 @@ namespace Ordo.Server.Runtime;
 /// </summary>
 internal sealed class WaitingReads
 {
-    private const int MinNamesToSweep = 64;
+    private const int MinSweepThreshold = 64;
 
     private readonly Dictionary<string, List<IWaitingRead>> _byName = [];
-    private int _namesToSweep = MinNamesToSweep;
+    private int _sweepThreshold = MinSweepThreshold;
     private OrdoState? _state;
 
     public void Add(string name, IWaitingRead read)
     {
-        if (_byName.Count >= _namesToSweep)
+        if (_byName.Count >= _sweepThreshold)
         {
             RemoveAbandonedNames();
         }
@@ -26,7 +26,7 @@ internal sealed class WaitingReads
         reads ??= [];
         if (reads.Count == reads.Capacity)
         {
-            reads.RemoveAll(static each => each.IsOver); // Before the list doubles, so that readers who come and go leave nothing.
+            reads.RemoveAll(static waitingRead => waitingRead.IsCompleted); // Before the list doubles, so that readers who come and go leave nothing.
         }
 
         reads.Add(read);
@@ -35,15 +35,15 @@ internal sealed class WaitingReads
     /// <summary>
     /// Runs those whose time may have come; all, when the state is another one since a snapshot was installed.
     /// </summary>
-    public void Run(OrdoState state)
+    public void RunChanged(OrdoState state)
     {
         if (_byName.Count > 0 && !ReferenceEquals(state, _state))
         {
-            state.Changed.UnionWith(_byName.Keys);
+            state.ChangedTopics.UnionWith(_byName.Keys);
         }
 
         _state = state;
-        foreach (var name in state.Changed)
+        foreach (var name in state.ChangedTopics)
         {
             if (_byName.Remove(name, out var reads))
             {
@@ -51,15 +51,15 @@ internal sealed class WaitingReads
             }
         }
 
-        state.Changed.Clear();
+        state.ChangedTopics.Clear();
     }
 
     /// <summary>The member stops: everybody who waits gets a failure.</summary>
-    public void End(in Failure failure)
+    public void FailAll(in Failure failure)
     {
         foreach (var read in _byName.Values.SelectMany(static reads => reads))
         {
-            read.Failed(failure);
+            read.OnFailed(failure);
         }
 
         _byName.Clear();
@@ -70,33 +70,33 @@ internal sealed class WaitingReads
     {
         foreach (var (name, reads) in _byName)
         {
-            if (reads.TrueForAll(static read => read.IsOver))
+            if (reads.TrueForAll(static read => read.IsCompleted))
             {
                 _byName.Remove(name);
             }
         }
 
-        _namesToSweep = Math.Max(MinNamesToSweep, 2 * _byName.Count);
+        _sweepThreshold = Math.Max(MinSweepThreshold, 2 * _byName.Count);
     }
 }
 
-internal interface IWaitingRead : IReadCaller
+internal interface IWaitingRead : IReadCallback
 {
     /// <summary>Whether nobody waits for it any more.</summary>
-    bool IsOver { get; }
+    bool IsCompleted { get; }
 }
 
 /// <summary>A read that is run until it finds something.</summary>
-internal sealed class WaitingTask<T>(string name, Func<OrdoState, T?> read, WaitingReads waiting)
+internal sealed class WaitingReadTask<T>(string name, Func<OrdoState, T?> read, WaitingReads waitingReads)
     : TaskCompletionSource<ReadOutcome<T>>(TaskCreationOptions.RunContinuationsAsynchronously),
         IWaitingRead
     where T : class
 {
-    public bool IsOver => Task.IsCompleted;
+    public bool IsCompleted => Task.IsCompleted;
 
     public void Run(OrdoState state)
     {
-        if (IsOver)
+        if (IsCompleted)
         {
             return;
         }
@@ -109,7 +109,7 @@ internal sealed class WaitingTask<T>(string name, Func<OrdoState, T?> read, Wait
             }
             else
             {
-                waiting.Add(name, this);
+                waitingReads.Add(name, this);
             }
         }
 #pragma warning disable CA1031 // As in ReadTask: the face gets its own exception, and the loop goes on.
@@ -120,5 +120,5 @@ internal sealed class WaitingTask<T>(string name, Func<OrdoState, T?> read, Wait
         }
     }
 
-    public void Failed(in Failure failure) => TrySetResult(new ReadOutcome<T>(default, failure));
+    public void OnFailed(in Failure failure) => TrySetResult(new ReadOutcome<T>(default, failure));
 }

@@ -10,19 +10,19 @@ public abstract record Command
     internal abstract CommandKind Kind { get; }
 
     /// <summary>How many bytes of a user's it carries, besides fields that are never long.</summary>
-    public virtual long Bytes => 0;
+    public virtual long PayloadBytes => 0;
 
     /// <summary>The feature level from which on it may be ordered.</summary>
-    public int Level => FeatureLevel.Of(Kind);
+    public int RequiredFeatureLevel => FeatureLevel.GetRequiredLevel(Kind);
 
     /// <summary>
     /// One line that says which field is wrong and what is allowed, or null when the command can be ordered.
     /// </summary>
-    public abstract string? Check();
+    public abstract string? Validate();
 
     internal void WriteTo(ByteWriter writer)
     {
-        writer.Byte((byte)Kind);
+        writer.WriteByte((byte)Kind);
         WriteFields(writer);
     }
 
@@ -32,28 +32,28 @@ public abstract record Command
 /// <summary>The kinds of commands as they stand in the log. A number is never given to another kind.</summary>
 internal enum CommandKind : byte
 {
-    Next = 1,
+    NextIds = 1,
     CreateSequence = 2,
     RemoveSequence = 3,
     SetKeyRetention = 4,
-    Release = 5,
+    ReleaseFence = 5,
     OpenSession = 16,
     CloseSession = 17,
-    RaiseLevel = 32,
+    RaiseFeatureLevel = 32,
     Publish = 48,
     SetTopic = 49,
     RemoveTopic = 50,
-    MoveReader = 51,
+    SetConsumerOffset = 51,
     SkipMessage = 52,
     CheckpointPart = 53,
     SealCheckpoint = 54,
     SetAccess = 64,
     CreateRegister = 80,
     SetFormat = 81,
-    Issue = 82,
+    IssueNumbers = 82,
     VoidNumber = 83,
     ClosePeriod = 84,
-    Archive = 85,
-    ReleaseNumbers = 86,
+    ArchiveNumbers = 85,
+    ReleaseRegisterFence = 86,
     SetQuotas = 96,
 }

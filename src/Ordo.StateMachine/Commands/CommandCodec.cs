@@ -18,31 +18,32 @@ public static class CommandCodec
     public const long MaxTimeMs = 253_402_300_799_999;
 
     /// <summary>
-    /// Appends one encoded command. One outside its limits throws; faces ask <see cref="Command.Check"/> before.
+    /// Appends one encoded command. One outside its limits throws; faces ask <see cref="Command.Validate"/> before.
     /// </summary>
-    /// <param name="clockMs">The member's wall clock, in Unix milliseconds. It is clamped to the valid range.</param>
+    /// <param name="wallClockMs">The member's wall clock, in Unix milliseconds. It is clamped to the valid range.</param>
     /// <param name="principal">The sender of the command.</param>
     public static void Encode(
         ByteWriter writer,
         Origin origin,
         long timeMs,
-        SessionPlace? session,
+        SessionRequestId? session,
         Command command,
-        long clockMs = 0,
+        long wallClockMs = 0,
         Principal principal = default
     )
     {
         ArgumentNullException.ThrowIfNull(writer);
         ArgumentNullException.ThrowIfNull(command);
-        long? clock = command.Level > FeatureLevel.First ? Math.Clamp(clockMs, 0, MaxTimeMs) : null;
-        var head = new EnvelopeHead(origin, timeMs, session, clock, principal);
-        if ((head.Check() ?? command.Check()) is { } error)
+        long? wallClock =
+            command.RequiredFeatureLevel > FeatureLevel.Initial ? Math.Clamp(wallClockMs, 0, MaxTimeMs) : null;
+        var header = new CommandHeader(origin, timeMs, session, wallClock, principal);
+        if ((header.Validate() ?? command.Validate()) is { } error)
         {
             throw new ArgumentException(error, nameof(command));
         }
 
         var start = writer.Length;
-        head.WriteTo(writer);
+        header.WriteTo(writer);
         command.WriteTo(writer);
         if (writer.Length - start > MaxBytes)
         {
@@ -54,30 +55,30 @@ public static class CommandCodec
     public static byte[] WithTime(ReadOnlySpan<byte> command, long timeMs)
     {
         var reader = new ByteReader(command);
-        var head = EnvelopeHead.Read(ref reader);
+        var header = CommandHeader.Read(ref reader);
         var writer = new ByteWriter(command.Length + sizeof(long));
-        (head with { TimeMs = timeMs }).WriteTo(writer);
-        writer.Raw(command[reader.Position..]);
+        (header with { TimeMs = timeMs }).WriteTo(writer);
+        writer.WriteBytes(command[reader.Position..]);
         return writer.ToArray();
     }
 
     /// <summary>
     /// Whether the bytes are one valid command of this origin. Nothing else is ordered: no member could apply it.
     /// </summary>
-    /// <param name="isNews">Whether somebody may wait for what it changes: a reader of a topic.</param>
-    public static bool IsCommandOf(Origin origin, ReadOnlySpan<byte> bytes, out bool isNews)
+    /// <param name="wakesReaders">Whether somebody may wait for what it changes: a reader of a topic.</param>
+    public static bool IsValidCommandFrom(Origin origin, ReadOnlySpan<byte> bytes, out bool wakesReaders)
     {
-        var isOf = CommandView.TryRead(bytes, out var view) && view.Head.Origin == origin;
-        isNews = view.Kind == CommandKind.Publish;
-        return isOf;
+        var isValid = EncodedCommand.TryRead(bytes, out var encoded) && encoded.Header.Origin == origin;
+        wakesReaders = encoded.Kind == CommandKind.Publish;
+        return isValid;
     }
 
     /// <summary>Returns whether an encoded command creates, changes or revokes a user.</summary>
     public static bool ChangesUsers(ReadOnlySpan<byte> command)
     {
         var reader = new ByteReader(command);
-        EnvelopeHead.Read(ref reader);
-        return (CommandKind)reader.Byte() == CommandKind.SetAccess;
+        CommandHeader.Read(ref reader);
+        return (CommandKind)reader.ReadByte() == CommandKind.SetAccess;
     }
 
     /// <summary>
@@ -85,19 +86,19 @@ public static class CommandCodec
     /// </summary>
     public static bool TryRead(ReadOnlySpan<byte> bytes, [NotNullWhen(true)] out CommandEnvelope? envelope)
     {
-        if (!CommandView.TryRead(bytes, out var view))
+        if (!EncodedCommand.TryRead(bytes, out var encoded))
         {
             envelope = null;
             return false;
         }
 
         envelope = new CommandEnvelope(
-            view.Head.Origin,
-            view.Head.TimeMs,
-            view.Head.Session,
-            view.ToCommand(),
-            view.Head.ClockMs.GetValueOrDefault(),
-            view.Head.Principal
+            encoded.Header.Origin,
+            encoded.Header.TimeMs,
+            encoded.Header.Session,
+            encoded.ToCommand(),
+            encoded.Header.WallClockMs.GetValueOrDefault(),
+            encoded.Header.Principal
         );
         return true;
     }
@@ -107,8 +108,8 @@ public static class CommandCodec
 public sealed record CommandEnvelope(
     Origin Origin,
     long TimeMs,
-    SessionPlace? Session,
+    SessionRequestId? Session,
     Command Command,
-    long ClockMs = 0,
+    long WallClockMs = 0,
     Principal Principal = default
 );

@@ -9,15 +9,15 @@ namespace Ordo.StateMachine;
 public readonly record struct CommandResult
 {
     private const int MaxFlags = 0b111;
-    private const int FormBit = 1 << 7;
+    private const int TemplateBit = 1 << 7;
 
-    private readonly FoundBy _found;
+    private readonly ReplaySource _replaySource;
 
-    private enum FoundBy : byte
+    private enum ReplaySource : byte
     {
-        Nothing,
-        Number,
-        Key,
+        None,
+        RequestNumber,
+        IdempotencyKey,
     }
 
     public CommandStatus Status { get; init; }
@@ -25,43 +25,43 @@ public readonly record struct CommandResult
     /// <summary>
     /// Whether this is the answer of an earlier execution, found by its key or by its session's request number.
     /// </summary>
-    public bool Repeated
+    public bool IsReplayed
     {
-        get => _found != FoundBy.Nothing;
+        get => _replaySource != ReplaySource.None;
         init =>
-            _found =
-                !value ? FoundBy.Nothing
-                : _found == FoundBy.Key ? FoundBy.Key
-                : FoundBy.Number;
+            _replaySource =
+                !value ? ReplaySource.None
+                : _replaySource == ReplaySource.IdempotencyKey ? ReplaySource.IdempotencyKey
+                : ReplaySource.RequestNumber;
     }
 
     /// <summary>
     /// Whether the key had its answer before this request. It stays as it was when a session's request is sent again.
     /// </summary>
-    public bool KeyRepeated
+    public bool IsReplayedByKey
     {
-        get => _found == FoundBy.Key;
-        init => _found = value ? FoundBy.Key : FoundBy.Nothing;
+        get => _replaySource == ReplaySource.IdempotencyKey;
+        init => _replaySource = value ? ReplaySource.IdempotencyKey : ReplaySource.None;
     }
 
     /// <summary>create: whether the sequence was there already, just as asked for.</summary>
-    public bool Existed { get; init; }
+    public bool AlreadyExisted { get; init; }
 
     /// <summary>Whether the command exceeded its user's share of a quota, and not the cluster's quota.</summary>
-    public bool IsUserQuota { get; init; }
+    public bool IsUserQuotaExceeded { get; init; }
 
     /// <summary>
     /// next, publish: the first id or offset given; of a removed name the id that its sequence would have given next.
     /// </summary>
-    public long First { get; init; }
+    public long FirstValue { get; init; }
 
     /// <summary>
     /// next, publish: the last id or offset given. create, set: the id before the next one (start − step at first).
     /// </summary>
-    public long Last { get; init; }
+    public long LastValue { get; init; }
 
     /// <summary>create, set: the sequence's first id.</summary>
-    public long Start { get; init; }
+    public long SequenceStart { get; init; }
 
     /// <summary>next, create, set: the distance from one id to the next.</summary>
     public long Step { get; init; }
@@ -72,64 +72,64 @@ public readonly record struct CommandResult
     /// <summary>
     /// next, publish with a key: the ordered time, in unix milliseconds, from which on the key is forgotten.
     /// </summary>
-    public long KeyExpiresMs { get; init; }
+    public long KeyExpiresAtMs { get; init; }
 
     /// <summary>open session: the session's id.</summary>
     public ulong SessionId { get; init; }
 
     /// <summary>issue, void: how the numbers are printed, and what their documents are dated.</summary>
-    public PrintedForm? Form { get; init; }
+    public NumberTemplate? Template { get; init; }
 
-    public static CommandResult Of(CommandStatus status) => new() { Status = status };
+    public static CommandResult FromStatus(CommandStatus status) => new() { Status = status };
 
     /// <summary>Writes the status, the flags, a mask of the fields that are not 0, and those fields.</summary>
     internal void WriteTo(ByteWriter writer)
     {
-        writer.Byte((byte)Status);
+        writer.WriteByte((byte)Status);
         // One flag says how it was repeated: what a session keeps was repeated by its key or not at all.
-        writer.Byte((byte)((Repeated ? 1 : 0) | (Existed ? 2 : 0) | (IsUserQuota ? 4 : 0)));
-        var mask = writer.Length;
-        writer.Byte(0);
-        var fields = 0;
-        fields |= WriteField(writer, First, 1);
-        fields |= WriteField(writer, Last, 1 << 1);
-        fields |= WriteField(writer, Start, 1 << 2);
-        fields |= WriteField(writer, Step, 1 << 3);
-        fields |= WriteField(writer, KeyRetentionMs, 1 << 4);
-        fields |= WriteField(writer, KeyExpiresMs, 1 << 5);
-        fields |= WriteField(writer, (long)SessionId, 1 << 6);
-        if (Form is { } form)
+        writer.WriteByte((byte)((IsReplayed ? 1 : 0) | (AlreadyExisted ? 2 : 0) | (IsUserQuotaExceeded ? 4 : 0)));
+        var maskOffset = writer.Length;
+        writer.WriteByte(0);
+        var fieldMask = 0;
+        fieldMask |= WriteField(writer, FirstValue, 1);
+        fieldMask |= WriteField(writer, LastValue, 1 << 1);
+        fieldMask |= WriteField(writer, SequenceStart, 1 << 2);
+        fieldMask |= WriteField(writer, Step, 1 << 3);
+        fieldMask |= WriteField(writer, KeyRetentionMs, 1 << 4);
+        fieldMask |= WriteField(writer, KeyExpiresAtMs, 1 << 5);
+        fieldMask |= WriteField(writer, (long)SessionId, 1 << 6);
+        if (Template is { } template)
         {
-            form.WriteTo(writer);
-            fields |= FormBit;
+            template.WriteTo(writer);
+            fieldMask |= TemplateBit;
         }
 
-        writer.Patch(mask, 1)[0] = (byte)fields;
+        writer.GetWrittenSlice(maskOffset, 1)[0] = (byte)fieldMask;
     }
 
     internal static CommandResult Read(ref ByteReader reader)
     {
-        var status = (CommandStatus)reader.Byte();
-        var flags = reader.Byte();
-        var mask = reader.Byte();
+        var status = (CommandStatus)reader.ReadByte();
+        var flags = reader.ReadByte();
+        var mask = reader.ReadByte();
         var result = new CommandResult
         {
             Status = status,
-            KeyRepeated = (flags & 1) != 0,
-            Existed = (flags & 2) != 0,
-            IsUserQuota = (flags & 4) != 0,
-            First = ReadField(ref reader, mask, 1),
-            Last = ReadField(ref reader, mask, 1 << 1),
-            Start = ReadField(ref reader, mask, 1 << 2),
+            IsReplayedByKey = (flags & 1) != 0,
+            AlreadyExisted = (flags & 2) != 0,
+            IsUserQuotaExceeded = (flags & 4) != 0,
+            FirstValue = ReadField(ref reader, mask, 1),
+            LastValue = ReadField(ref reader, mask, 1 << 1),
+            SequenceStart = ReadField(ref reader, mask, 1 << 2),
             Step = ReadField(ref reader, mask, 1 << 3),
             KeyRetentionMs = ReadField(ref reader, mask, 1 << 4),
-            KeyExpiresMs = ReadField(ref reader, mask, 1 << 5),
+            KeyExpiresAtMs = ReadField(ref reader, mask, 1 << 5),
             SessionId = (ulong)ReadField(ref reader, mask, 1 << 6),
-            Form = (mask & FormBit) != 0 ? PrintedForm.Read(ref reader) : null,
+            Template = (mask & TemplateBit) != 0 ? NumberTemplate.Read(ref reader) : null,
         };
         if (flags > MaxFlags || status == CommandStatus.None || !Enum.IsDefined(status))
         {
-            reader.Fail();
+            reader.MarkFailed();
         }
 
         return result;
@@ -142,9 +142,10 @@ public readonly record struct CommandResult
             return 0;
         }
 
-        writer.Signed(value);
+        writer.WriteVarInt64(value);
         return bit;
     }
 
-    private static long ReadField(ref ByteReader reader, int mask, int bit) => (mask & bit) != 0 ? reader.Signed() : 0;
+    private static long ReadField(ref ByteReader reader, int mask, int bit) =>
+        (mask & bit) != 0 ? reader.ReadVarInt64() : 0;
 }

@@ -16,82 +16,82 @@ public enum CommandStatus
     /// The sequence exists with another start, step or key retention (the result tells), or the topic with other
     /// limits.
     /// </summary>
-    Differs = 3,
+    ConfigurationMismatch = 3,
 
     /// <summary>The sequence cannot give that many ids below 2⁶³; nothing changed.</summary>
-    Exhausted = 4,
+    SequenceExhausted = 4,
 
     /// <summary>The key was used for another request and is not expired; nothing changed.</summary>
-    KeyReused = 5,
+    IdempotencyKeyReused = 5,
 
     /// <summary>The quota for idempotency keys is exhausted. Nothing changed.</summary>
-    KeysFull = 6,
+    KeyQuotaExceeded = 6,
 
     /// <summary>The quota for sequences is exhausted. Nothing changed.</summary>
-    SequencesFull = 7,
+    SequenceQuotaExceeded = 7,
 
     /// <summary>The session does not exist, has ended, or belongs to another user. Nothing changed.</summary>
-    SessionUnknown = 8,
+    SessionNotFound = 8,
 
     /// <summary>
-    /// The number is too far above the lowest awaited one (<see cref="SessionPlace.Window"/>); nothing changed.
+    /// The number is too far above the lowest awaited one (<see cref="SessionRequestId.WindowSize"/>); nothing changed.
     /// </summary>
-    SessionWindow = 9,
+    SessionWindowExceeded = 9,
 
     /// <summary>
     /// The client said that it no longer waits for this number, so its answer is gone; nothing changed.
     /// </summary>
-    AnswerDropped = 10,
+    ResponseDiscarded = 10,
 
     /// <summary>The quota for sessions is exhausted. Nothing changed.</summary>
-    SessionsFull = 11,
+    SessionQuotaExceeded = 11,
 
     /// <summary>The quota for the responses that sessions store is exhausted. Nothing changed.</summary>
-    AnswersFull = 12,
+    ResponseQuotaExceeded = 12,
 
     /// <summary>The session used the request number for another request; nothing changed.</summary>
-    NumberReused = 13,
+    RequestNumberReused = 13,
 
     /// <summary>
     /// The sequence was removed, and only a create brings its name back; nothing changed. The result has its next id.
     /// </summary>
-    Removed = 14,
+    SequenceRemoved = 14,
 
     /// <summary>The cluster is at a feature level that has no such command; nothing changed.</summary>
-    LevelTooLow = 15,
+    FeatureLevelTooLow = 15,
 
     /// <summary>The quota for topics is exhausted. Nothing changed.</summary>
-    TopicsFull = 16,
+    TopicQuotaExceeded = 16,
 
     /// <summary>There is no such message, or none any more; nothing changed.</summary>
-    NoMessage = 17,
+    MessageNotFound = 17,
 
     /// <summary>The checkpoint is not above the last one; it was dropped.</summary>
-    CheckpointOld = 18,
+    CheckpointOutdated = 18,
 
     /// <summary>Parts of the checkpoint are missing, as another one was begun; nothing changed.</summary>
-    CheckpointLost = 19,
+    CheckpointIncomplete = 19,
 
     /// <summary>Nobody would be left who may do everything; nothing changed.</summary>
-    NoAdmin = 20,
+    NoAdminRemaining = 20,
 
     /// <summary>There is no room for another user; nothing changed.</summary>
-    AccessFull = 21,
+    UserLimitExceeded = 21,
 
     /// <summary>The cluster was restored, and the sequence or the period is still fenced; nothing changed.</summary>
     /// <remarks>
     /// The result has the time of the backup instead of an expiry. It also has the next ID according to the backup, or,
     /// for a period, the last number and how it is printed.
     /// </remarks>
-    Restored = 22,
+    FencedAfterRestore = 22,
 
     /// <summary>The sequence has no format, so that it gives ids and no numbers with a text; nothing changed.</summary>
-    NoRegister = 23,
+    RegisterNotFound = 23,
 
     /// <summary>
     /// The sequence has a format, and the request does not say what the document is dated; nothing changed.
     /// </summary>
-    DateMissing = 24,
+    DateRequired = 24,
 
     /// <summary>
     /// The period of the date is closed; nothing changed. The result has the time of closing instead of an expiry.
@@ -99,14 +99,14 @@ public enum CommandStatus
     PeriodClosed = 25,
 
     /// <summary>The quota for registers is exhausted. Nothing changed.</summary>
-    RegistersFull = 26,
+    RegisterQuotaExceeded = 26,
 
     /// <summary>The number is void, or one that the key got is; nothing changed.</summary>
     /// <remarks>The result has the number, and when it was marked if that was asked for.</remarks>
-    NumberVoid = 27,
+    NumberVoided = 27,
 
     /// <summary>The register has given no such number; nothing changed.</summary>
-    NoNumber = 28,
+    NumberNotFound = 28,
 
     /// <summary>Several periods have given a number of this id; nothing changed.</summary>
     NumberAmbiguous = 29,
@@ -115,22 +115,22 @@ public enum CommandStatus
     NumberArchived = 30,
 
     /// <summary>The register has no such period; nothing changed.</summary>
-    NoPeriod = 31,
+    PeriodNotFound = 31,
 
     /// <summary>The register holds numbers that are not archived, so that it is not removed.</summary>
-    RegisterKept = 32,
+    RegisterNotEmpty = 32,
 
     /// <summary>A number was voided after the archive had been written; nothing was removed.</summary>
     RegisterChanged = 33,
 
     /// <summary>It is no format for the periods of the sequence; nothing changed.</summary>
-    BadFormat = 34,
+    InvalidFormat = 34,
 
     /// <summary>A number of the new format could have the text of one that was given; nothing changed.</summary>
-    FormatsClash = 35,
+    FormatConflict = 35,
 
     /// <summary>Numbers that never start again keep their format; nothing changed.</summary>
-    FormatStays = 36,
+    FormatImmutable = 36,
 
     /// <summary>The command's credential was missing, revoked or replaced. Nothing changed.</summary>
     Unauthenticated = 37,
@@ -139,8 +139,8 @@ public enum CommandStatus
     Forbidden = 38,
 
     /// <summary>The quota for consumers is exhausted. Nothing changed.</summary>
-    ConsumersFull = 39,
+    ConsumerQuotaExceeded = 39,
 
     /// <summary>The quota for messages and checkpoints is exhausted, and nothing more can be trimmed.</summary>
-    MessagesFull = 40,
+    MessageQuotaExceeded = 40,
 }

@@ -7,9 +7,9 @@ namespace Ordo.StateMachine;
 /// A member raises its boot number durably before each start, and counts its commands within a boot from 1 without
 /// gaps.
 /// </remarks>
-public readonly record struct Origin(MemberId Member, ulong Boot, ulong Number)
+public readonly record struct Origin(MemberId Member, ulong Incarnation, ulong CommandNumber)
 {
-    public bool IsValid => Member.Value is > 0 and <= MemberId.Max && Boot > 0 && Number > 0;
+    public bool IsValid => Member.Value is > 0 and <= MemberId.MaxValue && Incarnation > 0 && CommandNumber > 0;
 
-    public override string ToString() => $"{Member}/{Boot}/{Number}";
+    public override string ToString() => $"{Member}/{Incarnation}/{CommandNumber}";
 }

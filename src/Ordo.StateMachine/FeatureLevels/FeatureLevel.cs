@@ -10,13 +10,13 @@ namespace Ordo.StateMachine;
 public sealed class FeatureLevel : IStateFeature
 {
     /// <summary>What every cluster begins with: sequences and sessions.</summary>
-    public const int First = 1;
+    public const int Initial = 1;
 
     /// <summary>Topics.</summary>
     public const int Topics = 2;
 
     /// <summary>Members that come and go, and who may do what.</summary>
-    public const int Members = 3;
+    public const int MembershipChanges = 3;
 
     /// <summary>Clusters that were restored from a backup.</summary>
     public const int Restores = 4;
@@ -25,70 +25,75 @@ public sealed class FeatureLevel : IStateFeature
     public const int Registers = 5;
 
     /// <summary>The highest level that this program knows.</summary>
-    public const int Known = Registers;
+    public const int MaxSupported = Registers;
 
-    private readonly ContentHash _content;
-    private LevelRow? _row; // The first level has none, so that states of before are what they were.
+    private readonly ContentHash _contentHash;
+    private FeatureLevelRow? _row; // The first level has none, so that states of before are what they were.
 
-    internal FeatureLevel(ContentHash content) => _content = content;
+    internal FeatureLevel(ContentHash contentHash) => _contentHash = contentHash;
 
-    public int Now => _row?.Level ?? First;
+    public int Current => _row?.Level ?? Initial;
 
     /// <summary>The level that a command needs.</summary>
-    internal static int Of(CommandKind kind) =>
+    internal static int GetRequiredLevel(CommandKind kind) =>
         kind switch
         {
-            CommandKind.Release => Restores,
-            CommandKind.SetQuotas => First,
-            < CommandKind.Publish => First,
+            CommandKind.ReleaseFence => Restores,
+            CommandKind.SetQuotas => Initial,
+            < CommandKind.Publish => Initial,
             < CommandKind.SetAccess => Topics,
-            < CommandKind.CreateRegister => Members,
+            < CommandKind.CreateRegister => MembershipChanges,
             _ => Registers,
         };
 
-    CommandResult IStateFeature.Execute(in CommandView command, Moment now)
+    CommandResult IStateFeature.Execute(in EncodedCommand command, CommandContext context)
     {
-        var fields = command.Fields;
+        var fields = command.FieldReader;
         Raise(ReadLevel(ref fields));
-        return CommandResult.Of(CommandStatus.Ok);
+        return CommandResult.FromStatus(CommandStatus.Ok);
     }
 
-    void IStateFeature.Sweep(long timeMs) { }
+    void IStateFeature.RemoveExpired(long timeMs) { }
 
-    bool IStateFeature.TryFindAnswer(Command command, ulong digest, long timeMs, out CommandResult result)
+    bool IStateFeature.TryFindStoredResult(Command command, ulong digest, long timeMs, out CommandResult result)
     {
         result = default;
         return false;
     }
 
-    void IStateFeature.Capture(ICollection<IImagePart> parts)
+    void IStateFeature.Capture(ICollection<ISnapshotSection> sections)
     {
         if (_row is { } row)
         {
-            parts.Add(new Image(row));
+            sections.Add(new SnapshotSection(row));
         }
     }
 
-    bool? IStateFeature.TryLoad(RecordKind kind, ref ByteReader fields, ReadOnlySpan<byte> record, Moment now)
+    bool? IStateFeature.TryLoad(
+        RecordKind kind,
+        ref ByteReader fields,
+        ReadOnlySpan<byte> record,
+        CommandContext context
+    )
     {
-        if (kind != RecordKind.Level)
+        if (kind != RecordKind.FeatureLevel)
         {
             return null;
         }
 
         var level = ReadLevel(ref fields);
-        var fits = !fields.Failed && Now == First;
-        Raise(fits ? level : First);
-        return fits;
+        var isValid = !fields.HasFailed && Current == Initial;
+        Raise(isValid ? level : Initial);
+        return isValid;
     }
 
     /// <summary>Reads a level above the first one; the reader fails for one that this program does not know.</summary>
     internal static int ReadLevel(scoped ref ByteReader reader)
     {
-        var level = reader.Byte();
-        if (level is <= First or > Known)
+        var level = reader.ReadByte();
+        if (level is <= Initial or > MaxSupported)
         {
-            reader.Fail();
+            reader.MarkFailed();
         }
 
         return level;
@@ -97,26 +102,26 @@ public sealed class FeatureLevel : IStateFeature
     /// <summary>A level never falls.</summary>
     internal void Raise(int level)
     {
-        if (level <= Now)
+        if (level <= Current)
         {
             return;
         }
 
-        if (_row is { } before)
+        if (_row is { } previous)
         {
-            _content.Remove(before);
+            _contentHash.Remove(previous);
         }
 
-        var row = new LevelRow((byte)level);
-        _content.Add(row);
+        var row = new FeatureLevelRow((byte)level);
+        _contentHash.Add(row);
         _row = row;
     }
 
-    private sealed class Image(LevelRow row) : IImagePart
+    private sealed class SnapshotSection(FeatureLevelRow row) : ISnapshotSection
     {
-        public RecordKind Kind => RecordKind.Level;
+        public RecordKind Kind => RecordKind.FeatureLevel;
 
-        public void WriteTo(ImageWriter writer) => writer.Record(row);
+        public void WriteTo(StateSnapshotWriter writer) => writer.WriteRecord(row);
     }
 }
 
@@ -124,23 +129,23 @@ public sealed class FeatureLevel : IStateFeature
 /// Raises the feature level. A member orders it before the first command that needs it, once all members know the
 /// level.
 /// </summary>
-public sealed record RaiseLevelCommand(int To) : Command
+public sealed record RaiseFeatureLevelCommand(int TargetLevel) : Command
 {
-    internal override CommandKind Kind => CommandKind.RaiseLevel;
+    internal override CommandKind Kind => CommandKind.RaiseFeatureLevel;
 
-    public override string? Check() =>
-        To is > FeatureLevel.First and <= FeatureLevel.Known
+    public override string? Validate() =>
+        TargetLevel is > FeatureLevel.Initial and <= FeatureLevel.MaxSupported
             ? null
-            : $"A feature level must be 2 to {FeatureLevel.Known}.";
+            : $"A feature level must be 2 to {FeatureLevel.MaxSupported}.";
 
-    internal override void WriteFields(ByteWriter writer) => writer.Byte((byte)To);
+    internal override void WriteFields(ByteWriter writer) => writer.WriteByte((byte)TargetLevel);
 }
 
-internal readonly record struct LevelRow(byte Level) : IRecord
+internal readonly record struct FeatureLevelRow(byte Level) : IStateRecord
 {
     public void WriteTo(ByteWriter writer)
     {
-        writer.Byte((byte)RecordKind.Level);
-        writer.Byte(Level);
+        writer.WriteByte((byte)RecordKind.FeatureLevel);
+        writer.WriteByte(Level);
     }
 }

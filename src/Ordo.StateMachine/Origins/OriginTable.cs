@@ -6,45 +6,45 @@ namespace Ordo.StateMachine;
 /// <summary>
 /// Which command of which member was applied last, so that each takes effect once, in its member's order (PROMISES 12).
 /// </summary>
-internal sealed class OriginTable(ContentHash content)
+internal sealed class OriginTable(ContentHash contentHash)
 {
-    private readonly OriginRow[] _rows = new OriginRow[MemberId.Max + 1];
+    private readonly OriginRow[] _rows = new OriginRow[MemberId.MaxValue + 1];
     private int _count;
 
     /// <summary>The last one applied of a member; boot and number are 0 when there was none.</summary>
-    public OriginRow Last(MemberId member) => _rows[member.Value];
+    public OriginRow GetLastApplied(MemberId member) => _rows[member.Value];
 
     /// <summary>Whether the origin is the next one of its member.</summary>
-    public ApplyOutcome Judge(Origin origin)
+    public ApplyOutcome Classify(Origin origin)
     {
         ref readonly var last = ref _rows[origin.Member.Value];
-        if (origin.Boot < last.Boot)
+        if (origin.Incarnation < last.Incarnation)
         {
-            return ApplyOutcome.StaleBoot;
+            return ApplyOutcome.StaleIncarnation;
         }
 
-        var lastNumber = origin.Boot == last.Boot ? last.Number : 0;
-        if (origin.Number <= lastNumber)
+        var lastNumber = origin.Incarnation == last.Incarnation ? last.CommandNumber : 0;
+        if (origin.CommandNumber <= lastNumber)
         {
             return ApplyOutcome.DuplicateOrigin;
         }
 
-        return origin.Number == lastNumber + 1 ? ApplyOutcome.Applied : ApplyOutcome.OriginGap;
+        return origin.CommandNumber == lastNumber + 1 ? ApplyOutcome.Applied : ApplyOutcome.OriginOutOfOrder;
     }
 
-    public void Advance(Origin origin)
+    public void RecordApplied(Origin origin)
     {
         ref var row = ref _rows[origin.Member.Value];
-        var next = new OriginRow(origin.Member, origin.Boot, origin.Number);
+        var next = new OriginRow(origin.Member, origin.Incarnation, origin.CommandNumber);
         if (row.Member.IsNone)
         {
             row = next;
-            content.Add(row);
+            contentHash.Add(row);
             _count++;
             return;
         }
 
-        content.Replace(ref row, next);
+        contentHash.Replace(ref row, next);
     }
 
     /// <summary>Other members begin.</summary>
@@ -54,7 +54,7 @@ internal sealed class OriginTable(ContentHash content)
         {
             if (!row.Member.IsNone)
             {
-                content.Remove(row);
+                contentHash.Remove(row);
             }
         }
 
@@ -65,12 +65,12 @@ internal sealed class OriginTable(ContentHash content)
     public OriginRow[] Capture()
     {
         var rows = new OriginRow[_count];
-        var at = 0;
+        var index = 0;
         foreach (ref readonly var row in _rows.AsSpan())
         {
             if (!row.Member.IsNone)
             {
-                rows[at++] = row;
+                rows[index++] = row;
             }
         }
 
@@ -85,28 +85,28 @@ internal sealed class OriginTable(ContentHash content)
             return false;
         }
 
-        Advance(new Origin(row.Member, row.Boot, row.Number));
+        RecordApplied(new Origin(row.Member, row.Incarnation, row.CommandNumber));
         return true;
     }
 }
 
 /// <summary>The last command applied of one member: its boot number and its number within that boot.</summary>
-internal readonly record struct OriginRow(MemberId Member, ulong Boot, ulong Number) : IRecord
+internal readonly record struct OriginRow(MemberId Member, ulong Incarnation, ulong CommandNumber) : IStateRecord
 {
     public void WriteTo(ByteWriter writer)
     {
-        writer.Byte((byte)RecordKind.Origin);
-        writer.UInt32((uint)Member.Value);
-        writer.UInt64(Boot);
-        writer.UInt64(Number);
+        writer.WriteByte((byte)RecordKind.Origin);
+        writer.WriteUInt32((uint)Member.Value);
+        writer.WriteUInt64(Incarnation);
+        writer.WriteUInt64(CommandNumber);
     }
 
     public static OriginRow Read(ref ByteReader reader)
     {
-        var row = new OriginRow(new MemberId((int)reader.UInt32()), reader.UInt64(), reader.UInt64());
-        if (!new Origin(row.Member, row.Boot, row.Number).IsValid)
+        var row = new OriginRow(new MemberId((int)reader.ReadUInt32()), reader.ReadUInt64(), reader.ReadUInt64());
+        if (!new Origin(row.Member, row.Incarnation, row.CommandNumber).IsValid)
         {
-            reader.Fail();
+            reader.MarkFailed();
         }
 
         return row;

@@ -13,90 +13,91 @@ namespace Ordo.StateMachine;
 /// </remarks>
 internal sealed class Session(SessionRow row)
 {
-    private readonly List<Answer> _answers = [];
+    private readonly List<StoredResponse> _responses = [];
 
     /// <summary>The row; <see cref="ContentHash.Replace"/> changes it.</summary>
     public SessionRow Row = row;
 
     /// <summary>The sum of the hashes of all answers here: what the content loses when the session ends.</summary>
-    public ulong AnswersContent { get; private set; }
+    public ulong ResponsesHashSum { get; private set; }
 
-    public int AnswerCount => _answers.Count;
+    public int ResponseCount => _responses.Count;
 
     /// <summary>What the stored responses count against the owner's quota.</summary>
-    public Usage Responses { get; private set; }
+    public QuotaUsage ResponseUsage { get; private set; }
 
     /// <summary>The highest number with an answer. There must be one.</summary>
-    public ulong HighestKept => _answers[^1].Number;
+    public ulong HighestRequestNumber => _responses[^1].RequestNumber;
 
     /// <summary>Its place among all sessions, by last use; null once it has ended.</summary>
-    public LinkedListNode<Session>? Place { get; set; }
+    public LinkedListNode<Session>? LruNode { get; set; }
 
-    public bool TryFind(ulong number, out Answer answer)
+    public bool TryFindResponse(ulong number, out StoredResponse response)
     {
-        var at = IndexOf(number);
-        var found = at < _answers.Count && _answers[at].Number == number;
-        answer = found ? _answers[at] : default;
+        var index = IndexOf(number);
+        var found = index < _responses.Count && _responses[index].RequestNumber == number;
+        response = found ? _responses[index] : default;
         return found;
     }
 
     /// <summary>Keeps an answer, and gives its hash. The number must not have one.</summary>
-    public ulong Keep(Answer answer)
+    public ulong AddResponse(StoredResponse response)
     {
-        _answers.Insert(IndexOf(answer.Number), answer);
-        var hash = ContentHash.Of(answer.Bytes, Row.Id);
-        AnswersContent += hash;
-        Responses = Responses.Plus(Footprint.Response(answer.Bytes.Length));
+        _responses.Insert(IndexOf(response.RequestNumber), response);
+        var hash = ContentHash.Compute(response.Bytes, Row.Id);
+        ResponsesHashSum += hash;
+        ResponseUsage = ResponseUsage.Plus(MemoryFootprint.ForResponse(response.Bytes.Length));
         return hash;
     }
 
     /// <summary>
     /// Removes the responses below a request number. Returns their usage and the sum of their hashes.
     /// </summary>
-    public (Usage Usage, ulong Hashes) DropBelow(ulong number)
+    public (QuotaUsage Usage, ulong HashSum) RemoveResponsesBelow(ulong number)
     {
-        Usage usage = default;
-        ulong hashes = 0;
+        QuotaUsage usage = default;
+        ulong hashSum = 0;
         var count = 0;
-        while (count < _answers.Count && _answers[count].Number < number)
+        while (count < _responses.Count && _responses[count].RequestNumber < number)
         {
-            usage = usage.Plus(Footprint.Response(_answers[count].Bytes.Length));
-            hashes += ContentHash.Of(_answers[count++].Bytes, Row.Id);
+            usage = usage.Plus(MemoryFootprint.ForResponse(_responses[count].Bytes.Length));
+            hashSum += ContentHash.Compute(_responses[count++].Bytes, Row.Id);
         }
 
-        _answers.RemoveRange(0, count);
-        AnswersContent -= hashes;
-        Responses = Responses.Minus(usage);
+        _responses.RemoveRange(0, count);
+        ResponsesHashSum -= hashSum;
+        ResponseUsage = ResponseUsage.Minus(usage);
         TrimAfterBurst();
-        return (usage, hashes);
+        return (usage, hashSum);
     }
 
-    public void CopyAnswers(Span<Answer> destination) => CollectionsMarshal.AsSpan(_answers).CopyTo(destination);
+    public void CopyResponses(Span<StoredResponse> destination) =>
+        CollectionsMarshal.AsSpan(_responses).CopyTo(destination);
 
     /// <summary>Gives memory back that only a burst of requests needed.</summary>
     private void TrimAfterBurst()
     {
-        const int small = 16;
-        if (_answers.Capacity > small && _answers.Count < _answers.Capacity / 4)
+        const int minCapacity = 16;
+        if (_responses.Capacity > minCapacity && _responses.Count < _responses.Capacity / 4)
         {
-            _answers.Capacity = _answers.Count * 2;
+            _responses.Capacity = _responses.Count * 2;
         }
     }
 
     /// <summary>Where the number stands, or would stand. Most often it is the highest.</summary>
     private int IndexOf(ulong number)
     {
-        if (_answers.Count == 0 || HighestKept < number)
+        if (_responses.Count == 0 || HighestRequestNumber < number)
         {
-            return _answers.Count;
+            return _responses.Count;
         }
 
         int low = 0,
-            high = _answers.Count;
+            high = _responses.Count;
         while (low < high)
         {
             var middle = (low + high) / 2;
-            if (_answers[middle].Number < number)
+            if (_responses[middle].RequestNumber < number)
             {
                 low = middle + 1;
             }
@@ -113,24 +114,30 @@ internal sealed class Session(SessionRow row)
 /// <summary>
 /// One session. It was last used at an ordered time in unix milliseconds, and its client awaits number 1 at first.
 /// </summary>
-/// <param name="Owner">The user who opened it, or 0. No other user can use or close it.</param>
-internal readonly record struct SessionRow(ulong Id, long LastUsedMs, ulong LowestAwaited, ulong Owner) : IRecord
+/// <param name="OwnerId">The user who opened it, or 0. No other user can use or close it.</param>
+internal readonly record struct SessionRow(ulong Id, long LastUsedMs, ulong LowestPendingNumber, ulong OwnerId)
+    : IStateRecord
 {
     public void WriteTo(ByteWriter writer)
     {
-        writer.Byte((byte)RecordKind.Session);
-        writer.UInt64(Id);
-        writer.UInt64((ulong)LastUsedMs);
-        writer.UInt64(LowestAwaited);
-        writer.Var(Owner);
+        writer.WriteByte((byte)RecordKind.Session);
+        writer.WriteUInt64(Id);
+        writer.WriteUInt64((ulong)LastUsedMs);
+        writer.WriteUInt64(LowestPendingNumber);
+        writer.WriteVarUInt64(OwnerId);
     }
 
     public static SessionRow Read(ref ByteReader reader)
     {
-        var row = new SessionRow(reader.UInt64(), (long)reader.UInt64(), reader.UInt64(), reader.Var());
-        if (row.Id == 0 || row.LastUsedMs < 0 || row.LowestAwaited == 0)
+        var row = new SessionRow(
+            reader.ReadUInt64(),
+            (long)reader.ReadUInt64(),
+            reader.ReadUInt64(),
+            reader.ReadVarUInt64()
+        );
+        if (row.Id == 0 || row.LastUsedMs < 0 || row.LowestPendingNumber == 0)
         {
-            reader.Fail();
+            reader.MarkFailed();
         }
 
         return row;

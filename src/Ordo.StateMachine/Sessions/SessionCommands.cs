@@ -7,36 +7,36 @@ public sealed record OpenSessionCommand : Command
 {
     internal override CommandKind Kind => CommandKind.OpenSession;
 
-    public override string? Check() => null;
+    public override string? Validate() => null;
 
     internal override void WriteFields(ByteWriter writer) { }
 }
 
 /// <summary>Ends a session and forgets its answers.</summary>
-public sealed record CloseSessionCommand(ulong Id) : Command
+public sealed record CloseSessionCommand(ulong SessionId) : Command
 {
     internal override CommandKind Kind => CommandKind.CloseSession;
 
-    public override string? Check() => Id == 0 ? "The session id must be at least 1." : null;
+    public override string? Validate() => SessionId == 0 ? "The session id must be at least 1." : null;
 
-    internal override void WriteFields(ByteWriter writer) => writer.Var(Id);
+    internal override void WriteFields(ByteWriter writer) => writer.WriteVarUInt64(SessionId);
 }
 
 /// <summary>The commands on sessions as bytes.</summary>
-internal static class SessionCommands
+internal static class SessionCommandReader
 {
     /// <summary>The session that is to be closed; 0 where one is opened. The reader fails for any other kind.</summary>
-    public static ulong Read(CommandKind kind, ref ByteReader reader)
+    public static ulong ReadSessionId(CommandKind kind, ref ByteReader reader)
     {
-        var closed = kind == CommandKind.CloseSession ? reader.Var() : 0;
+        var sessionId = kind == CommandKind.CloseSession ? reader.ReadVarUInt64() : 0;
         if (
             kind is not (CommandKind.OpenSession or CommandKind.CloseSession)
-            || (closed == 0 && kind == CommandKind.CloseSession)
+            || (sessionId == 0 && kind == CommandKind.CloseSession)
         )
         {
-            reader.Fail();
+            reader.MarkFailed();
         }
 
-        return closed;
+        return sessionId;
     }
 }

@@ -12,107 +12,115 @@ namespace Ordo.StateMachine;
 public sealed class SessionTable : IStateFeature
 {
     /// <summary>A session idle for longer than this, in ordered time, is dropped.</summary>
-    public const long IdleMs = 24L * 60 * 60 * 1000;
+    public const long IdleTimeoutMs = 24L * 60 * 60 * 1000;
 
     private readonly Dictionary<ulong, Session> _byId = [];
-    private readonly LinkedList<Session> _byUse = [];
+    private readonly LinkedList<Session> _byLastUse = [];
     private readonly ByteWriter _scratch = new();
-    private readonly ContentHash _content;
+    private readonly ContentHash _contentHash;
     private readonly StateLimits _limits;
     private readonly QuotaTable _quotas;
 
-    internal SessionTable(ContentHash content, StateLimits limits, QuotaTable quotas) =>
-        (_content, _limits, _quotas) = (content, limits, quotas);
+    internal SessionTable(ContentHash contentHash, StateLimits limits, QuotaTable quotas) =>
+        (_contentHash, _limits, _quotas) = (contentHash, limits, quotas);
 
     /// <summary>How many sessions are held, those included that were idle too long and are not swept yet.</summary>
     public int Count => _byId.Count;
 
-    public int AnswerCount => (int)_quotas.UsageOf(Resource.Responses).Count;
+    public int ResponseCount => (int)_quotas.GetUsage(QuotaResource.Responses).Count;
 
     /// <summary>
-    /// Drops idle sessions, the longest idle first, at most <see cref="StateLimits.SessionsSweptPerCommand"/>.
+    /// Drops idle sessions, the longest idle first, at most <see cref="StateLimits.MaxSessionsExpiredPerCommand"/>.
     /// </summary>
-    void IStateFeature.Sweep(long timeMs)
+    void IStateFeature.RemoveExpired(long timeMs)
     {
         for (
-            var left = _limits.SessionsSweptPerCommand;
-            left > 0 && _byUse.First is { } oldest && IsIdle(oldest.Value, timeMs);
-            left--
+            var remaining = _limits.MaxSessionsExpiredPerCommand;
+            remaining > 0 && _byLastUse.First is { } oldest && IsIdle(oldest.Value, timeMs);
+            remaining--
         )
         {
-            End(oldest.Value);
+            Remove(oldest.Value);
         }
     }
 
-    CommandResult IStateFeature.Execute(in CommandView command, Moment now)
+    CommandResult IStateFeature.Execute(in EncodedCommand command, CommandContext context)
     {
-        var fields = command.Fields;
-        return SessionCommands.Read(command.Kind, ref fields) is > 0 and var closed ? Close(closed, now) : Open(now);
+        var fields = command.FieldReader;
+        return SessionCommandReader.ReadSessionId(command.Kind, ref fields) is > 0 and var sessionId
+            ? Close(sessionId, context)
+            : Open(context);
     }
 
     /// <summary>Opens a session named by the position of its command.</summary>
-    private CommandResult Open(Moment now)
+    private CommandResult Open(CommandContext context)
     {
-        if (_quotas.Check(Resource.Sessions, now.User, Footprint.Session) is { } full)
+        if (_quotas.CheckQuota(QuotaResource.Sessions, context.User, MemoryFootprint.Session) is { } quotaRejection)
         {
-            return full;
+            return quotaRejection;
         }
 
-        Add(new SessionRow(now.Position, now.TimeMs, LowestAwaited: 1, now.Owner));
-        return CommandResult.Of(CommandStatus.Ok) with { SessionId = now.Position };
+        Add(new SessionRow(context.Position, context.TimeMs, LowestPendingNumber: 1, context.OwnerId));
+        return CommandResult.FromStatus(CommandStatus.Ok) with { SessionId = context.Position };
     }
 
-    private CommandResult Close(ulong id, Moment now)
+    private CommandResult Close(ulong id, CommandContext context)
     {
-        if (!TryFindLive(id, now, out var session))
+        if (!TryFindLive(id, context, out var session))
         {
-            return CommandResult.Of(CommandStatus.SessionUnknown);
+            return CommandResult.FromStatus(CommandStatus.SessionNotFound);
         }
 
-        End(session);
-        return CommandResult.Of(CommandStatus.Ok) with { SessionId = id };
+        Remove(session);
+        return CommandResult.FromStatus(CommandStatus.Ok) with { SessionId = id };
     }
 
     /// <summary>
     /// Gives the session of a request that is to be executed; or null, and the answer it got before or the refusal.
     /// </summary>
-    internal Session? Admit(in SessionPlace request, ulong digest, Moment now, out CommandResult answer)
+    internal Session? AdmitRequest(
+        in SessionRequestId request,
+        ulong digest,
+        CommandContext context,
+        out CommandResult result
+    )
     {
-        if (!TryFindLive(request.SessionId, now, out var session))
+        if (!TryFindLive(request.SessionId, context, out var session))
         {
-            answer = CommandResult.Of(CommandStatus.SessionUnknown);
+            result = CommandResult.FromStatus(CommandStatus.SessionNotFound);
             return null;
         }
 
-        var refusal = Refusal(session, request);
-        Use(session, now.TimeMs, refusal == CommandStatus.None ? request.LowestAwaited : 0);
-        if (refusal == CommandStatus.None && session.TryFind(request.Number, out var kept))
+        var rejection = CheckRequestNumber(session, request);
+        Touch(session, context.TimeMs, rejection == CommandStatus.None ? request.LowestPendingNumber : 0);
+        if (rejection == CommandStatus.None && session.TryFindResponse(request.RequestNumber, out var stored))
         {
-            answer = kept.For(digest);
-            answer = answer with { Repeated = answer.Status != CommandStatus.NumberReused };
+            result = stored.GetResult(digest);
+            result = result with { IsReplayed = result.Status != CommandStatus.RequestNumberReused };
             return null;
         }
 
         // The size of the response is not known before the command runs, so it can exceed the quota by one record.
         if (
-            refusal == CommandStatus.None
-            && _quotas.Check(Resource.Responses, now.User, Footprint.Response(recordLength: 0)) is { } full
+            rejection == CommandStatus.None
+            && _quotas.CheckQuota(QuotaResource.Responses, context.User, MemoryFootprint.ForResponse(recordLength: 0))
+                is { } quotaRejection
         )
         {
-            answer = full;
+            result = quotaRejection;
             return null;
         }
 
-        answer = CommandResult.Of(refusal);
-        return refusal == CommandStatus.None ? session : null;
+        result = CommandResult.FromStatus(rejection);
+        return rejection == CommandStatus.None ? session : null;
     }
 
     /// <summary>Keeps the answer of a request that was executed, unless the command ended the session.</summary>
-    internal void Keep(Session session, ulong number, ulong digest, in CommandResult result)
+    internal void StoreResult(Session session, ulong number, ulong digest, in CommandResult result)
     {
-        if (session.Place is not null)
+        if (session.LruNode is not null)
         {
-            Store(session, Answer.Create(_scratch, number, digest, result));
+            StoreResponse(session, StoredResponse.Create(_scratch, number, digest, result));
         }
     }
 
@@ -120,164 +128,176 @@ public sealed class SessionTable : IStateFeature
     /// Whether a request is refused whatever is ordered before it; never because its session is unknown.
     /// </summary>
     /// <remarks>What is refused stays refused, so a member that lags behind may ask too.</remarks>
-    public CommandStatus WouldRefuse(in SessionPlace request)
+    public CommandStatus PrecheckRequest(in SessionRequestId request)
     {
         if (request.IsOutsideWindow)
         {
-            return CommandStatus.SessionWindow;
+            return CommandStatus.SessionWindowExceeded;
         }
 
-        return _byId.TryGetValue(request.SessionId, out var session) ? Refusal(session, request) : CommandStatus.None;
+        return _byId.TryGetValue(request.SessionId, out var session)
+            ? CheckRequestNumber(session, request)
+            : CommandStatus.None;
     }
 
     /// <summary>What a session keeps under one of its numbers, if it was not idle too long.</summary>
-    internal bool TryFindAnswer(ulong id, ulong number, Moment now, out Answer answer)
+    internal bool TryFindResponse(ulong id, ulong number, CommandContext context, out StoredResponse response)
     {
-        answer = default;
+        response = default;
         return _byId.TryGetValue(id, out var session)
-            && session.Row.Owner == now.Owner
-            && !IsIdle(session, now.TimeMs)
-            && session.TryFind(number, out answer);
+            && session.Row.OwnerId == context.OwnerId
+            && !IsIdle(session, context.TimeMs)
+            && session.TryFindResponse(number, out response);
     }
 
-    bool IStateFeature.TryFindAnswer(Command command, ulong digest, long timeMs, out CommandResult result)
+    bool IStateFeature.TryFindStoredResult(Command command, ulong digest, long timeMs, out CommandResult result)
     {
         result = default;
         return false;
     }
 
-    void IStateFeature.Capture(ICollection<IImagePart> parts)
+    void IStateFeature.Capture(ICollection<ISnapshotSection> sections)
     {
-        var rows = new SessionsImage.Row[_byId.Count];
-        var answers = new Answer[AnswerCount];
-        int row = 0,
-            answer = 0;
-        foreach (var session in _byUse)
+        var rows = new SessionsSnapshotSection.Row[_byId.Count];
+        var responses = new StoredResponse[ResponseCount];
+        int rowIndex = 0,
+            responseIndex = 0;
+        foreach (var session in _byLastUse)
         {
-            rows[row++] = new SessionsImage.Row(session.Row, session.AnswerCount);
-            session.CopyAnswers(answers.AsSpan(answer));
-            answer += session.AnswerCount;
+            rows[rowIndex++] = new SessionsSnapshotSection.Row(session.Row, session.ResponseCount);
+            session.CopyResponses(responses.AsSpan(responseIndex));
+            responseIndex += session.ResponseCount;
         }
 
-        parts.Add(new SessionsImage(rows, answers));
+        sections.Add(new SessionsSnapshotSection(rows, responses));
     }
 
-    bool? IStateFeature.TryLoad(RecordKind kind, ref ByteReader fields, ReadOnlySpan<byte> record, Moment now)
+    bool? IStateFeature.TryLoad(
+        RecordKind kind,
+        ref ByteReader fields,
+        ReadOnlySpan<byte> record,
+        CommandContext context
+    )
     {
         switch (kind)
         {
             case RecordKind.Session:
-                return SessionRow.Read(ref fields) is var session && !fields.Failed && TryLoad(session, now);
-            case RecordKind.Answer:
-                fields.Raw(fields.Remaining);
-                return TryLoadAnswer(record);
+                return SessionRow.Read(ref fields) is var session && !fields.HasFailed && TryLoad(session, context);
+            case RecordKind.StoredResponse:
+                fields.ReadBytes(fields.Remaining);
+                return TryLoadResponse(record);
             default:
                 return null;
         }
     }
 
     /// <summary>Takes a session out of an image; false when it does not come in the order of last use.</summary>
-    private bool TryLoad(in SessionRow row, Moment now)
+    private bool TryLoad(in SessionRow row, CommandContext context)
     {
-        var fits =
+        var isValid =
             _byId.Count < _limits.MaxSessions
-            && row.Id <= now.Position
-            && row.LastUsedMs <= now.TimeMs
-            && (_byUse.Last is not { } newest || newest.Value.Row.LastUsedMs <= row.LastUsedMs)
+            && row.Id <= context.Position
+            && row.LastUsedMs <= context.TimeMs
+            && (_byLastUse.Last is not { } newest || newest.Value.Row.LastUsedMs <= row.LastUsedMs)
             && !_byId.ContainsKey(row.Id);
-        if (fits)
+        if (isValid)
         {
             Add(row);
         }
 
-        return fits;
+        return isValid;
     }
 
     /// <summary>
     /// Takes an answer of the session loaded last out of an image; false when it is outside the window or not in order.
     /// </summary>
-    private bool TryLoadAnswer(ReadOnlySpan<byte> bytes)
+    private bool TryLoadResponse(ReadOnlySpan<byte> bytes)
     {
         if (
-            _byUse.Last?.Value is not { } session
-            || AnswerCount >= _limits.MaxAnswers
-            || !Answer.TryRead(bytes, out var answer)
-            || answer.Number < session.Row.LowestAwaited
-            || answer.Number - session.Row.LowestAwaited >= SessionPlace.Window
-            || (session.AnswerCount > 0 && session.HighestKept >= answer.Number)
+            _byLastUse.Last?.Value is not { } session
+            || ResponseCount >= _limits.MaxStoredResponses
+            || !StoredResponse.TryRead(bytes, out var response)
+            || response.RequestNumber < session.Row.LowestPendingNumber
+            || response.RequestNumber - session.Row.LowestPendingNumber >= SessionRequestId.WindowSize
+            || (session.ResponseCount > 0 && session.HighestRequestNumber >= response.RequestNumber)
         )
         {
             return false;
         }
 
-        Store(session, answer);
+        StoreResponse(session, response);
         return true;
     }
 
-    private void Store(Session session, Answer answer)
+    private void StoreResponse(Session session, StoredResponse response)
     {
-        _content.Add(session.Keep(answer));
-        _quotas.Charge(Resource.Responses, session.Row.Owner, Footprint.Response(answer.Bytes.Length));
+        _contentHash.Add(session.AddResponse(response));
+        _quotas.Charge(
+            QuotaResource.Responses,
+            session.Row.OwnerId,
+            MemoryFootprint.ForResponse(response.Bytes.Length)
+        );
     }
 
     /// <summary>Ends the sessions of one user.</summary>
-    internal void EndAllOf(ulong owner) => _byUse.Where(session => session.Row.Owner == owner).ToList().ForEach(End);
+    internal void CloseAllOwnedBy(ulong owner) =>
+        _byLastUse.Where(session => session.Row.OwnerId == owner).ToList().ForEach(Remove);
 
     /// <summary>Ends all sessions.</summary>
     internal void Clear()
     {
-        while (_byUse.First is { } oldest)
+        while (_byLastUse.First is { } oldest)
         {
-            End(oldest.Value);
+            Remove(oldest.Value);
         }
     }
 
-    private static bool IsIdle(Session session, long timeMs) => timeMs - session.Row.LastUsedMs > IdleMs;
+    private static bool IsIdle(Session session, long timeMs) => timeMs - session.Row.LastUsedMs > IdleTimeoutMs;
 
-    private static CommandStatus Refusal(Session session, in SessionPlace request)
+    private static CommandStatus CheckRequestNumber(Session session, in SessionRequestId request)
     {
-        if (request.Number < session.Row.LowestAwaited)
+        if (request.RequestNumber < session.Row.LowestPendingNumber)
         {
-            return CommandStatus.AnswerDropped;
+            return CommandStatus.ResponseDiscarded;
         }
 
-        return request.IsOutsideWindow ? CommandStatus.SessionWindow : CommandStatus.None;
+        return request.IsOutsideWindow ? CommandStatus.SessionWindowExceeded : CommandStatus.None;
     }
 
     /// <summary>Finds a session of the command's user. A session that has been idle too long ends now.</summary>
-    private bool TryFindLive(ulong id, Moment now, [NotNullWhen(true)] out Session? session)
+    private bool TryFindLive(ulong id, CommandContext context, [NotNullWhen(true)] out Session? session)
     {
-        if (!_byId.TryGetValue(id, out session) || session.Row.Owner != now.Owner)
+        if (!_byId.TryGetValue(id, out session) || session.Row.OwnerId != context.OwnerId)
         {
             return false;
         }
 
-        if (!IsIdle(session, now.TimeMs))
+        if (!IsIdle(session, context.TimeMs))
         {
             return true;
         }
 
-        End(session);
+        Remove(session);
         session = null;
         return false;
     }
 
     /// <summary>Notes that the session is in use, and drops the answers nobody waits for any more.</summary>
-    private void Use(Session session, long timeMs, ulong lowestAwaited)
+    private void Touch(Session session, long timeMs, ulong lowestPendingNumber)
     {
         var row = session.Row with
         {
             LastUsedMs = timeMs,
-            LowestAwaited = Math.Max(session.Row.LowestAwaited, lowestAwaited),
+            LowestPendingNumber = Math.Max(session.Row.LowestPendingNumber, lowestPendingNumber),
         };
-        _content.Replace(ref session.Row, row);
-        var (dropped, hashes) = session.DropBelow(row.LowestAwaited);
-        _content.Remove(hashes);
-        _quotas.Refund(Resource.Responses, row.Owner, dropped);
-        if (session.Place is { Next: not null } place)
+        _contentHash.Replace(ref session.Row, row);
+        var (dropped, hashSum) = session.RemoveResponsesBelow(row.LowestPendingNumber);
+        _contentHash.Remove(hashSum);
+        _quotas.Refund(QuotaResource.Responses, row.OwnerId, dropped);
+        if (session.LruNode is { Next: not null } node)
         {
-            _byUse.Remove(place);
-            _byUse.AddLast(place);
+            _byLastUse.Remove(node);
+            _byLastUse.AddLast(node);
         }
     }
 
@@ -285,19 +305,19 @@ public sealed class SessionTable : IStateFeature
     {
         var session = new Session(row);
         _byId.Add(row.Id, session);
-        session.Place = _byUse.AddLast(session);
-        _content.Add(row);
-        _quotas.Charge(Resource.Sessions, row.Owner, Footprint.Session);
+        session.LruNode = _byLastUse.AddLast(session);
+        _contentHash.Add(row);
+        _quotas.Charge(QuotaResource.Sessions, row.OwnerId, MemoryFootprint.Session);
     }
 
-    private void End(Session session)
+    private void Remove(Session session)
     {
-        _content.Remove(session.Row);
-        _content.Remove(session.AnswersContent);
-        _quotas.Refund(Resource.Responses, session.Row.Owner, session.Responses);
-        _quotas.Refund(Resource.Sessions, session.Row.Owner, Footprint.Session);
+        _contentHash.Remove(session.Row);
+        _contentHash.Remove(session.ResponsesHashSum);
+        _quotas.Refund(QuotaResource.Responses, session.Row.OwnerId, session.ResponseUsage);
+        _quotas.Refund(QuotaResource.Sessions, session.Row.OwnerId, MemoryFootprint.Session);
         _byId.Remove(session.Row.Id);
-        _byUse.Remove(session.Place!);
-        session.Place = null;
+        _byLastUse.Remove(session.LruNode!);
+        session.LruNode = null;
     }
 }

@@ -17,31 +17,31 @@ internal sealed class ContentHash
     /// <summary>
     /// The hash of a record kept as bytes. The seed says whose it is: equal keys of two sequences hash differently.
     /// </summary>
-    public static ulong Of(ReadOnlySpan<byte> record, ulong seed) => Hash64.Of(record, seed);
+    public static ulong Compute(ReadOnlySpan<byte> record, ulong seed) => Hash64.Compute(record, seed);
 
     public void Add<TRecord>(in TRecord record)
-        where TRecord : struct, IRecord => Value += Of(record);
+        where TRecord : struct, IStateRecord => Value += Compute(record);
 
     public void Remove<TRecord>(in TRecord record)
-        where TRecord : struct, IRecord => Value -= Of(record);
+        where TRecord : struct, IStateRecord => Value -= Compute(record);
 
     public void Replace<TRecord>(ref TRecord record, in TRecord next)
-        where TRecord : struct, IRecord
+        where TRecord : struct, IStateRecord
     {
-        Value -= Of(record);
+        Value -= Compute(record);
         record = next;
-        Value += Of(record);
+        Value += Compute(record);
     }
 
-    public void Add(ulong hashes) => Value += hashes;
+    public void Add(ulong hashSum) => Value += hashSum;
 
-    public void Remove(ulong hashes) => Value -= hashes;
+    public void Remove(ulong hashSum) => Value -= hashSum;
 
-    private ulong Of<TRecord>(in TRecord record)
-        where TRecord : struct, IRecord
+    private ulong Compute<TRecord>(in TRecord record)
+        where TRecord : struct, IStateRecord
     {
         _scratch.Clear();
         record.WriteTo(_scratch);
-        return Of(_scratch.Written, seed: 0);
+        return Compute(_scratch.WrittenSpan, seed: 0);
     }
 }

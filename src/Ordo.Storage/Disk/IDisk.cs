@@ -16,7 +16,7 @@ public interface IDisk
     long FreeBytes { get; }
 
     /// <summary>The names of all files, in ordinal order.</summary>
-    IReadOnlyList<string> List();
+    IReadOnlyList<string> ListFiles();
 
     /// <summary>Creates an empty file that does not exist yet and opens it for reading and writing.</summary>
     IDiskFile Create(string name);
@@ -35,7 +35,7 @@ public interface IDisk
     /// <summary>
     /// Moves a file into a folder, made when missing, whose files nobody lists. Durable with the next flush.
     /// </summary>
-    void SetAside(string name, string folder);
+    void Quarantine(string name, string folder);
 
     /// <summary>Makes all creations, renames and deletions durable.</summary>
     void FlushDirectory();
@@ -70,7 +70,7 @@ public interface IDiskFile : IDisposable
     /// <summary>
     /// Has the system keep a part no longer in memory, if it is flushed: it is read from the disk the next time.
     /// </summary>
-    void Forget(long offset, long length);
+    void DropPageCache(long offset, long length);
 }
 
 /// <summary>The disk, or this user's share of it, has no room left for what was asked.</summary>

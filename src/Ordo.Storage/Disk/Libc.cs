@@ -17,21 +17,21 @@ internal static partial class Libc
     public const int NoSpace = 28; // ENOSPC
     public const int QuotaExceeded = 122; // EDQUOT: no space left in the user's quota.
 
-    public const int NotNeeded = 4; // POSIX_FADV_DONTNEED
+    public const int FadviseDontNeed = 4; // POSIX_FADV_DONTNEED
 
     private const uint CreatedFileMode = 0x180; // Octal 600, so that no other user can hold the lock file.
 
     [LibraryImport("libc", EntryPoint = "fdatasync", SetLastError = true)]
-    public static partial int FlushData(SafeFileHandle file);
+    public static partial int Fdatasync(SafeFileHandle file);
 
     [LibraryImport("libc", EntryPoint = "fsync", SetLastError = true)]
-    public static partial int FlushAll(SafeFileHandle file);
+    public static partial int Fsync(SafeFileHandle file);
 
     [LibraryImport("libc", EntryPoint = "flock", SetLastError = true)]
-    public static partial int Lock(SafeFileHandle file, int operation);
+    public static partial int Flock(SafeFileHandle file, int operation);
 
     [LibraryImport("libc", EntryPoint = "posix_fadvise")]
-    public static partial int Advise(SafeFileHandle file, long offset, long length, int advice);
+    public static partial int PosixFadvise(SafeFileHandle file, long offset, long length, int advice);
 
     /// <summary>
     /// Opens for reading. The framework's own open refuses directories, and takes a shared lock on files.
@@ -39,16 +39,18 @@ internal static partial class Libc
     public static SafeFileHandle Open(string path, int flags)
     {
         var descriptor = Open(path, flags, CreatedFileMode);
-        return descriptor >= 0 ? new SafeFileHandle(descriptor, ownsHandle: true) : throw LastError("Opening", path);
+        return descriptor >= 0
+            ? new SafeFileHandle(descriptor, ownsHandle: true)
+            : throw CreateExceptionFromErrno("Opening", path);
     }
 
     /// <summary>The last error of this thread as an exception that names the file.</summary>
-    public static IOException LastError(string what, string file)
+    public static IOException CreateExceptionFromErrno(string operation, string file)
     {
         var error = Marshal.GetLastPInvokeError();
         return error is NoSpace or QuotaExceeded
             ? new DiskFullException(file)
-            : new IOException($"{what} failed for '{file}': {Marshal.GetPInvokeErrorMessage(error)}.", error);
+            : new IOException($"{operation} failed for '{file}': {Marshal.GetPInvokeErrorMessage(error)}.", error);
     }
 
     [LibraryImport("libc", EntryPoint = "open", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]

@@ -5,57 +5,57 @@ namespace Ordo.Storage;
 /// <content>The faults on request. A member under test cannot tell them from those of a real disk.</content>
 public sealed partial class MemoryDisk
 {
-    private long _operationsLeft = long.MaxValue;
+    private long _operationsUntilFailure = long.MaxValue;
     private int _flushesUntilFailure = -1;
-    private SeededRandom? _survivors;
+    private SeededRandom? _partialFlushRandom;
     private int _writesUntilFailure = -1;
-    private int _bytesOfFailedWrite;
+    private int _partialWriteBytes;
 
     /// <summary>The flush, of a file or of the directory, that comes after so many further ones fails once.</summary>
     /// <remarks>
-    /// Readers see its writes until the next <see cref="Crash"/>, but they are lost; a generator lets a part survive.
+    /// Readers see its writes until the next <see cref="SimulatePowerLoss"/>, but they are lost; a generator lets a part survive.
     /// </remarks>
-    public void FailFlush(int after = 0, SeededRandom? survivors = null)
+    public void InjectFlushFailure(int after = 0, SeededRandom? partialFlushRandom = null)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(after);
         _flushesUntilFailure = after;
-        _survivors = survivors;
+        _partialFlushRandom = partialFlushRandom;
     }
 
     /// <summary>
     /// The write that comes after <paramref name="after"/> further ones stops after some bytes and fails, once.
     /// </summary>
-    public void FailWrite(int after = 0, int keptBytes = 0)
+    public void InjectWriteFailure(int after = 0, int partialBytes = 0)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(after);
         _writesUntilFailure = after;
-        _bytesOfFailedWrite = keptBytes;
+        _partialWriteBytes = partialBytes;
     }
 
     /// <summary>
-    /// After that many further operations everything fails, until <see cref="Kill"/> or <see cref="Crash"/>.
+    /// After that many further operations everything fails, until <see cref="SimulateProcessKill"/> or <see cref="SimulatePowerLoss"/>.
     /// </summary>
-    public void FailAllAfter(long operations) => _operationsLeft = operations;
+    public void InjectPermanentFailure(long afterOperations) => _operationsUntilFailure = afterOperations;
 
     /// <summary>Turns bits of one byte over, as a bad medium does.</summary>
     public void FlipBits(string name, long offset, byte mask)
     {
         lock (_gate)
         {
-            Find(name).Flip(offset, mask);
+            GetFile(name).FlipBits(offset, mask);
         }
     }
 
     /// <summary>Replaces a file durably, as somebody with an editor does.</summary>
-    public void Plant(string name, ReadOnlySpan<byte> content)
+    public void SetFileContent(string name, ReadOnlySpan<byte> content)
     {
         lock (_gate)
         {
             var file = new MemoryFile();
             file.Write(0, content);
             file.Flush();
-            _names[name] = file;
-            _durableNames[name] = file;
+            _files[name] = file;
+            _durableFiles[name] = file;
         }
     }
 
@@ -67,9 +67,9 @@ public sealed partial class MemoryDisk
         lock (_gate)
         {
             var copy = new MemoryDisk(CapacityBytes);
-            foreach (var name in _names.Keys)
+            foreach (var name in _files.Keys)
             {
-                copy.Plant(name, ContentOf(name));
+                copy.SetFileContent(name, ReadAllBytes(name));
             }
 
             return copy;
@@ -78,38 +78,38 @@ public sealed partial class MemoryDisk
 
     private void ClearFaults()
     {
-        _operationsLeft = long.MaxValue;
+        _operationsUntilFailure = long.MaxValue;
         _flushesUntilFailure = -1;
         _writesUntilFailure = -1;
-        _survivors = null;
+        _partialFlushRandom = null;
     }
 
-    private void Spend()
+    private void CountOperationOrFail()
     {
-        Operations++;
-        if (_operationsLeft-- <= 0)
+        OperationCount++;
+        if (_operationsUntilFailure-- <= 0)
         {
-            _operationsLeft = 0;
+            _operationsUntilFailure = 0;
             throw new IOException("Injected: the disk does not answer any more.");
         }
     }
 
-    private bool FlushFails() => _flushesUntilFailure >= 0 && _flushesUntilFailure-- == 0;
+    private bool ShouldFailFlush() => _flushesUntilFailure >= 0 && _flushesUntilFailure-- == 0;
 
     private void Write(MemoryFile file, string name, long offset, ReadOnlySpan<byte> bytes)
     {
-        Spend();
+        CountOperationOrFail();
         if (_writesUntilFailure >= 0 && _writesUntilFailure-- == 0)
         {
-            file.Write(offset, bytes[..Math.Min(_bytesOfFailedWrite, bytes.Length)]);
+            file.Write(offset, bytes[..Math.Min(_partialWriteBytes, bytes.Length)]);
             throw new IOException($"Injected: the write to '{name}' fails.");
         }
 
-        var growth = Math.Max(0, offset + bytes.Length - file.Seen.Length);
-        var room = growth == 0 ? 0 : Math.Max(0, CapacityBytes - UsedBytes);
-        if (growth > room)
+        var growth = Math.Max(0, offset + bytes.Length - file.VisibleContent.Length);
+        var freeBytes = growth == 0 ? 0 : Math.Max(0, CapacityBytes - UsedBytes);
+        if (growth > freeBytes)
         {
-            file.Write(offset, bytes[..(int)Math.Max(0, bytes.Length - (growth - room))]);
+            file.Write(offset, bytes[..(int)Math.Max(0, bytes.Length - (growth - freeBytes))]);
             throw new DiskFullException(name);
         }
 
@@ -118,10 +118,10 @@ public sealed partial class MemoryDisk
 
     private void Flush(MemoryFile file, string name)
     {
-        Spend();
-        if (FlushFails())
+        CountOperationOrFail();
+        if (ShouldFailFlush())
         {
-            file.FailFlush(_survivors);
+            file.SimulateFailedFlush(_partialFlushRandom);
             throw new IOException($"Injected: the flush of '{name}' fails.");
         }
 

@@ -3,17 +3,17 @@ using Ordo.Primitives;
 namespace Ordo.Storage;
 
 /// <summary>A deterministic disk in memory, with faults on request. Its calls may come from several threads.</summary>
-/// <remarks><see cref="Kill"/> ends the process that uses it; <see cref="Crash"/> ends the machine: each unflushed
+/// <remarks><see cref="SimulateProcessKill"/> ends the process that uses it; <see cref="SimulatePowerLoss"/> ends the machine: each unflushed
 /// write is dropped, kept, or torn into 512-byte sectors of which any may be kept, and each unflushed change of a name
 /// is kept or undone on its own.</remarks>
 public sealed partial class MemoryDisk(long capacityBytes = long.MaxValue) : IDisk
 {
     private readonly Lock _gate = new();
-    private readonly List<NameChange> _unflushedNames = [];
-    private readonly HashSet<string> _locked = new(StringComparer.Ordinal);
-    private SortedDictionary<string, MemoryFile> _names = new(StringComparer.Ordinal);
-    private SortedDictionary<string, MemoryFile> _durableNames = new(StringComparer.Ordinal);
-    private int _life;
+    private readonly List<NameChange> _unflushedNameChanges = [];
+    private readonly HashSet<string> _lockedFiles = new(StringComparer.Ordinal);
+    private SortedDictionary<string, MemoryFile> _files = new(StringComparer.Ordinal);
+    private SortedDictionary<string, MemoryFile> _durableFiles = new(StringComparer.Ordinal);
+    private int _incarnation;
 
     /// <summary>
     /// The size of the disk in bytes. It may be set below what is in use: then nothing grows until enough is deleted.
@@ -32,15 +32,15 @@ public sealed partial class MemoryDisk(long capacityBytes = long.MaxValue) : IDi
     }
 
     /// <summary>How many writes, flushes and changes of names were asked for. A fault is aimed by it.</summary>
-    public long Operations { get; private set; }
+    public long OperationCount { get; private set; }
 
-    private long UsedBytes => _names.Values.Sum(file => file.Seen.Length);
+    private long UsedBytes => _files.Values.Sum(file => file.VisibleContent.Length);
 
-    public IReadOnlyList<string> List()
+    public IReadOnlyList<string> ListFiles()
     {
         lock (_gate)
         {
-            return [.. _names.Keys.Where(name => !name.Contains('/', StringComparison.Ordinal))];
+            return [.. _files.Keys.Where(name => !name.Contains('/', StringComparison.Ordinal))];
         }
     }
 
@@ -48,15 +48,15 @@ public sealed partial class MemoryDisk(long capacityBytes = long.MaxValue) : IDi
     {
         lock (_gate)
         {
-            Spend();
-            if (_names.ContainsKey(name))
+            CountOperationOrFail();
+            if (_files.ContainsKey(name))
             {
                 throw new IOException($"'{name}' exists.");
             }
 
             var file = new MemoryFile();
-            Change(new NameChange(name, file));
-            return new OpenFile(this, file, name, _life);
+            ApplyNameChange(new NameChange(name, file));
+            return new FileHandle(this, file, name, _incarnation);
         }
     }
 
@@ -64,7 +64,7 @@ public sealed partial class MemoryDisk(long capacityBytes = long.MaxValue) : IDi
     {
         lock (_gate)
         {
-            return new OpenFile(this, Find(name), name, _life);
+            return new FileHandle(this, GetFile(name), name, _incarnation);
         }
     }
 
@@ -72,8 +72,8 @@ public sealed partial class MemoryDisk(long capacityBytes = long.MaxValue) : IDi
     {
         lock (_gate)
         {
-            Spend();
-            Change(new NameChange(to, Find(from)));
+            CountOperationOrFail();
+            ApplyNameChange(new NameChange(to, GetFile(from)));
         }
     }
 
@@ -81,28 +81,28 @@ public sealed partial class MemoryDisk(long capacityBytes = long.MaxValue) : IDi
     {
         lock (_gate)
         {
-            Spend();
-            if (_names.TryGetValue(name, out var file))
+            CountOperationOrFail();
+            if (_files.TryGetValue(name, out var file))
             {
-                Change(new NameChange(null, file));
+                ApplyNameChange(new NameChange(null, file));
             }
         }
     }
 
-    public void SetAside(string name, string folder) => Rename(name, $"{folder}/{name}");
+    public void Quarantine(string name, string folder) => Rename(name, $"{folder}/{name}");
 
     public void FlushDirectory()
     {
         lock (_gate)
         {
-            Spend();
-            if (FlushFails())
+            CountOperationOrFail();
+            if (ShouldFailFlush())
             {
                 throw new IOException("Injected: the flush of the directory fails.");
             }
 
-            _unflushedNames.ForEach(change => change.ApplyTo(_durableNames));
-            _unflushedNames.Clear();
+            _unflushedNameChanges.ForEach(change => change.ApplyTo(_durableFiles));
+            _unflushedNameChanges.Clear();
         }
     }
 
@@ -110,102 +110,102 @@ public sealed partial class MemoryDisk(long capacityBytes = long.MaxValue) : IDi
     {
         lock (_gate)
         {
-            return _locked.Add(name) ? new HeldLock(this, name, _life) : null;
+            return _lockedFiles.Add(name) ? new FileLock(this, name, _incarnation) : null;
         }
     }
 
     /// <summary>
     /// Ends the process that uses the disk: locks and open files end, the operating system keeps what was written.
     /// </summary>
-    public void Kill()
+    public void SimulateProcessKill()
     {
         lock (_gate)
         {
-            _life++;
-            _locked.Clear();
+            _incarnation++;
+            _lockedFiles.Clear();
             ClearFaults();
         }
     }
 
     /// <summary>
-    /// Ends the machine: as <see cref="Kill"/>, and what was not flushed survives as the generator decides.
+    /// Ends the machine: as <see cref="SimulateProcessKill"/>, and what was not flushed survives as the generator decides.
     /// </summary>
-    public void Crash(SeededRandom random)
+    public void SimulatePowerLoss(SeededRandom random)
     {
         ArgumentNullException.ThrowIfNull(random);
         lock (_gate)
         {
-            Kill();
-            foreach (var change in _unflushedNames)
+            SimulateProcessKill();
+            foreach (var change in _unflushedNameChanges)
             {
-                if (random.Chance(0.5))
+                if (random.NextBool(0.5))
                 {
-                    change.ApplyTo(_durableNames);
+                    change.ApplyTo(_durableFiles);
                 }
             }
 
-            _unflushedNames.Clear();
-            _names = new SortedDictionary<string, MemoryFile>(_durableNames, StringComparer.Ordinal);
-            foreach (var file in _names.Values)
+            _unflushedNameChanges.Clear();
+            _files = new SortedDictionary<string, MemoryFile>(_durableFiles, StringComparer.Ordinal);
+            foreach (var file in _files.Values)
             {
-                file.Crash(random);
+                file.SimulatePowerLoss(random);
             }
         }
     }
 
-    public byte[] ContentOf(string name)
+    public byte[] ReadAllBytes(string name)
     {
         lock (_gate)
         {
-            return Find(name).Seen.ToArray();
+            return GetFile(name).VisibleContent.ToArray();
         }
     }
 
-    private MemoryFile Find(string name) =>
-        _names.TryGetValue(name, out var file)
+    private MemoryFile GetFile(string name) =>
+        _files.TryGetValue(name, out var file)
             ? file
             : throw new FileNotFoundException($"'{name}' does not exist.", name);
 
-    private void Change(NameChange change)
+    private void ApplyNameChange(NameChange change)
     {
-        change.ApplyTo(_names);
-        _unflushedNames.Add(change);
+        change.ApplyTo(_files);
+        _unflushedNameChanges.Add(change);
     }
 
     /// <summary>A file gets a name, its first or another, or loses it.</summary>
-    private readonly record struct NameChange(string? To, MemoryFile File)
+    private readonly record struct NameChange(string? NewName, MemoryFile File)
     {
         /// <summary>A file has one name at most, also when an earlier change to it was undone by a crash.</summary>
         public void ApplyTo(SortedDictionary<string, MemoryFile> names)
         {
             var file = File;
-            foreach (var old in names.Where(pair => pair.Value == file).Select(pair => pair.Key).ToList())
+            foreach (var oldName in names.Where(pair => pair.Value == file).Select(pair => pair.Key).ToList())
             {
-                names.Remove(old);
+                names.Remove(oldName);
             }
 
-            if (To is not null)
+            if (NewName is not null)
             {
-                names[To] = File;
+                names[NewName] = File;
             }
         }
     }
 
-    private sealed class HeldLock(MemoryDisk disk, string name, int life) : IDisposable
+    private sealed class FileLock(MemoryDisk disk, string name, int incarnation) : IDisposable
     {
         public void Dispose()
         {
             lock (disk._gate)
             {
-                if (life == disk._life)
+                if (incarnation == disk._incarnation)
                 {
-                    disk._locked.Remove(name);
+                    disk._lockedFiles.Remove(name);
                 }
             }
         }
     }
 
-    private sealed class OpenFile(MemoryDisk disk, MemoryFile file, string name, int life) : IDiskFile
+    private sealed class FileHandle(MemoryDisk disk, MemoryFile file, string name, int incarnation) : IDiskFile
     {
         public long Length
         {
@@ -213,8 +213,8 @@ public sealed partial class MemoryDisk(long capacityBytes = long.MaxValue) : IDi
             {
                 lock (disk._gate)
                 {
-                    CheckAlive();
-                    return file.Seen.Length;
+                    ThrowIfProcessEnded();
+                    return file.VisibleContent.Length;
                 }
             }
         }
@@ -223,8 +223,8 @@ public sealed partial class MemoryDisk(long capacityBytes = long.MaxValue) : IDi
         {
             lock (disk._gate)
             {
-                CheckAlive();
-                return file.Seen.Read(offset, buffer);
+                ThrowIfProcessEnded();
+                return file.VisibleContent.Read(offset, buffer);
             }
         }
 
@@ -232,7 +232,7 @@ public sealed partial class MemoryDisk(long capacityBytes = long.MaxValue) : IDi
         {
             lock (disk._gate)
             {
-                CheckAlive();
+                ThrowIfProcessEnded();
                 disk.Write(file, name, offset, bytes);
             }
         }
@@ -241,7 +241,7 @@ public sealed partial class MemoryDisk(long capacityBytes = long.MaxValue) : IDi
         {
             lock (disk._gate)
             {
-                CheckAlive();
+                ThrowIfProcessEnded();
                 disk.Flush(file, name);
             }
         }
@@ -250,19 +250,19 @@ public sealed partial class MemoryDisk(long capacityBytes = long.MaxValue) : IDi
         {
             lock (disk._gate)
             {
-                CheckAlive();
-                disk.Spend();
+                ThrowIfProcessEnded();
+                disk.CountOperationOrFail();
                 file.SetLength(length);
             }
         }
 
-        public void Forget(long offset, long length) { }
+        public void DropPageCache(long offset, long length) { }
 
         public void Dispose() { }
 
-        private void CheckAlive()
+        private void ThrowIfProcessEnded()
         {
-            if (life != disk._life)
+            if (incarnation != disk._incarnation)
             {
                 throw new IOException($"The process that had '{name}' open has ended.");
             }

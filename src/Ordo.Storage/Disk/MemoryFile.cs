@@ -9,11 +9,11 @@ internal sealed class MemoryFile
 {
     private const int SectorBytes = 512; // What a disk writes whole or not at all.
 
-    private readonly List<Change> _unflushed = [];
-    private SparseBytes _durable = new();
+    private readonly List<PendingChange> _unflushedChanges = [];
+    private SparseBuffer _durableContent = new();
 
     /// <summary>What readers see: everything written, flushed or not.</summary>
-    public SparseBytes Seen { get; private set; } = new();
+    public SparseBuffer VisibleContent { get; private set; } = new();
 
     public void Write(long offset, ReadOnlySpan<byte> bytes)
     {
@@ -22,115 +22,115 @@ internal sealed class MemoryFile
             return;
         }
 
-        Seen.Write(offset, bytes);
+        VisibleContent.Write(offset, bytes);
         var content = bytes.ContainsAnyExcept((byte)0) ? bytes.ToArray() : null;
-        _unflushed.Add(new Change(offset, bytes.Length, content));
+        _unflushedChanges.Add(new PendingChange(offset, bytes.Length, content));
     }
 
     public void SetLength(long length)
     {
-        Seen.SetLength(length);
-        _unflushed.Add(new Change(length, Change.Resize, null));
+        VisibleContent.SetLength(length);
+        _unflushedChanges.Add(new PendingChange(length, PendingChange.ResizeMarker, null));
     }
 
     public void Flush()
     {
-        foreach (var change in _unflushed)
+        foreach (var change in _unflushedChanges)
         {
-            Apply(change, 0, change.Length);
+            Persist(change, 0, change.Length);
         }
 
-        _unflushed.Clear();
+        _unflushedChanges.Clear();
     }
 
     /// <summary>
     /// A flush that fails, as on Linux: readers still see what was written, but no later flush brings it to the disk.
     /// </summary>
-    public void FailFlush(SeededRandom? survivors)
+    public void SimulateFailedFlush(SeededRandom? partialFlushRandom)
     {
-        if (survivors is not null)
+        if (partialFlushRandom is not null)
         {
-            KeepSome(survivors);
+            PersistRandomChanges(partialFlushRandom);
         }
 
-        _unflushed.Clear();
+        _unflushedChanges.Clear();
     }
 
     /// <summary>Keeps, drops or tears each unflushed change, and shows readers what is left.</summary>
-    public void Crash(SeededRandom random)
+    public void SimulatePowerLoss(SeededRandom random)
     {
-        KeepSome(random);
-        _unflushed.Clear();
-        Seen = _durable.Copy();
+        PersistRandomChanges(random);
+        _unflushedChanges.Clear();
+        VisibleContent = _durableContent.Copy();
     }
 
     /// <summary>Turns bits of one byte over, in what is seen and in what is durable.</summary>
-    public void Flip(long offset, byte mask)
+    public void FlipBits(long offset, byte mask)
     {
-        FlipIn(Seen, offset, mask);
-        FlipIn(_durable, offset, mask);
+        FlipBitsIn(VisibleContent, offset, mask);
+        FlipBitsIn(_durableContent, offset, mask);
     }
 
-    private static void FlipIn(SparseBytes image, long offset, byte mask)
+    private static void FlipBitsIn(SparseBuffer content, long offset, byte mask)
     {
-        Span<byte> one = stackalloc byte[1];
-        if (image.Read(offset, one) == 1)
+        Span<byte> buffer = stackalloc byte[1];
+        if (content.Read(offset, buffer) == 1)
         {
-            one[0] ^= mask;
-            image.Write(offset, one);
+            buffer[0] ^= mask;
+            content.Write(offset, buffer);
         }
     }
 
-    private void KeepSome(SeededRandom random)
+    private void PersistRandomChanges(SeededRandom random)
     {
-        foreach (var change in _unflushed)
+        foreach (var change in _unflushedChanges)
         {
-            switch (random.Below(3))
+            switch (random.Next(3))
             {
                 case 0:
                     break;
                 case 1:
-                    Apply(change, 0, change.Length);
+                    Persist(change, 0, change.Length);
                     break;
                 default:
-                    Tear(change, random);
+                    ApplyTornWrite(change, random);
                     break;
             }
         }
     }
 
-    private void Tear(Change change, SeededRandom random)
+    private void ApplyTornWrite(PendingChange change, SeededRandom random)
     {
         for (var start = 0; start < change.Length; )
         {
             var toNextSector = SectorBytes - (int)((change.Offset + start) % SectorBytes);
             var end = Math.Min(change.Length, start + toNextSector);
-            if (random.Chance(0.5))
+            if (random.NextBool(0.5))
             {
-                Apply(change, start, end);
+                Persist(change, start, end);
             }
 
             start = end;
         }
     }
 
-    private void Apply(Change change, int start, int end)
+    private void Persist(PendingChange change, int start, int end)
     {
-        if (change.Length == Change.Resize)
+        if (change.Length == PendingChange.ResizeMarker)
         {
-            _durable.SetLength(change.Offset);
+            _durableContent.SetLength(change.Offset);
         }
         else
         {
             var content = change.Content ?? new byte[change.Length];
-            _durable.Write(change.Offset + start, content.AsSpan(start..end));
+            _durableContent.Write(change.Offset + start, content.AsSpan(start..end));
         }
     }
 
     /// <summary>A write at an offset (its content is null when it is all zeros), or a new length.</summary>
-    private readonly record struct Change(long Offset, int Length, byte[]? Content)
+    private readonly record struct PendingChange(long Offset, int Length, byte[]? Content)
     {
         /// <summary>As the length of a change: the offset is the file's new length.</summary>
-        public const int Resize = -1;
+        public const int ResizeMarker = -1;
     }
 }

@@ -26,13 +26,13 @@ public sealed class PosixDisk : IDisk
     public static PosixDisk CreateDirectory(string directory, bool ownerOnly = true)
     {
         var disk = new PosixDisk(directory);
-        CreateDurably(Path.TrimEndingDirectorySeparator(disk._directory), ownerOnly);
+        CreateDirectoryDurably(Path.TrimEndingDirectorySeparator(disk._directory), ownerOnly);
         return disk;
     }
 
-    public IReadOnlyList<string> List()
+    public IReadOnlyList<string> ListFiles()
     {
-        var names = AsIOException(_directory, path =>
+        var names = WrapAccessDenied(_directory, path =>
             new DirectoryInfo(path).EnumerateFiles().Select(file => file.Name).ToList()
         );
         names.Sort(StringComparer.Ordinal);
@@ -43,7 +43,7 @@ public sealed class PosixDisk : IDisk
     public IDiskFile Create(string name)
     {
         // File.OpenHandle cannot set the mode of a new file.
-        AsIOException(PathOf(name), static path => OwnerOnly.CreateFile(path)).Dispose();
+        WrapAccessDenied(GetPath(name), static path => OwnerOnlyFiles.CreateFile(path)).Dispose();
         return Open(name);
     }
 
@@ -52,25 +52,25 @@ public sealed class PosixDisk : IDisk
 
     public void Rename(string from, string to)
     {
-        var target = PathOf(to);
-        AsIOException(PathOf(from), path =>
+        var target = GetPath(to);
+        WrapAccessDenied(GetPath(from), path =>
         {
             File.Move(path, target, overwrite: true);
             return true;
         });
     }
 
-    public void Delete(string name) => AsIOException(PathOf(name), path =>
+    public void Delete(string name) => WrapAccessDenied(GetPath(name), path =>
         {
             File.Delete(path);
             return true;
         });
 
-    public void SetAside(string name, string folder)
+    public void Quarantine(string name, string folder)
     {
         var target = Path.Combine(_directory, folder);
-        CreateDurably(target, ownerOnly: true);
-        AsIOException(PathOf(name), path =>
+        CreateDirectoryDurably(target, ownerOnly: true);
+        WrapAccessDenied(GetPath(name), path =>
         {
             File.Move(path, Path.Combine(target, name));
             return true;
@@ -91,7 +91,7 @@ public sealed class PosixDisk : IDisk
         {
             return OpenHandle(name, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
         }
-        catch (IOException) when (File.Exists(PathOf(name)))
+        catch (IOException) when (File.Exists(GetPath(name)))
         {
             return null;
         }
@@ -99,7 +99,7 @@ public sealed class PosixDisk : IDisk
 
     public override string ToString() => _directory;
 
-    private static void CreateDurably(string directory, bool ownerOnly)
+    private static void CreateDirectoryDurably(string directory, bool ownerOnly)
     {
         if (Directory.Exists(directory))
         {
@@ -109,10 +109,12 @@ public sealed class PosixDisk : IDisk
         var parent = Path.GetDirectoryName(directory);
         if (parent is not null)
         {
-            CreateDurably(parent, ownerOnly: false);
+            CreateDirectoryDurably(parent, ownerOnly: false);
         }
 
-        AsIOException(directory, path => ownerOnly ? OwnerOnly.CreateDirectory(path) : Directory.CreateDirectory(path));
+        WrapAccessDenied(directory, path =>
+            ownerOnly ? OwnerOnlyFiles.CreateDirectory(path) : Directory.CreateDirectory(path)
+        );
         if (parent is not null)
         {
             FlushDirectory(parent);
@@ -127,41 +129,41 @@ public sealed class PosixDisk : IDisk
         }
 
         using var handle = Libc.Open(directory, Libc.OpenReadOnlyCloseOnExec);
-        if (Libc.FlushAll(handle) != 0)
+        if (Libc.Fsync(handle) != 0)
         {
-            throw Libc.LastError("Flushing the directory", directory);
+            throw Libc.CreateExceptionFromErrno("Flushing the directory", directory);
         }
     }
 
-    private static T AsIOException<T>(string path, Func<string, T> call)
+    private static T WrapAccessDenied<T>(string path, Func<string, T> call)
     {
         try
         {
             return call(path);
         }
-        catch (UnauthorizedAccessException denied)
+        catch (UnauthorizedAccessException exception)
         {
-            throw new IOException($"No permission for '{path}'.", denied);
+            throw new IOException($"No permission for '{path}'.", exception);
         }
     }
 
     private SafeFileHandle? TryLockOnLinux(string name)
     {
-        var handle = Libc.Open(PathOf(name), Libc.OpenReadOnlyCloseOnExec | Libc.OpenCreate);
-        if (Libc.Lock(handle, Libc.LockExclusive | Libc.LockNonBlocking) == 0)
+        var handle = Libc.Open(GetPath(name), Libc.OpenReadOnlyCloseOnExec | Libc.OpenCreate);
+        if (Libc.Flock(handle, Libc.LockExclusive | Libc.LockNonBlocking) == 0)
         {
             return handle;
         }
 
-        var failure = Libc.LastError("Locking", name);
+        var failure = Libc.CreateExceptionFromErrno("Locking", name);
         handle.Dispose();
         return failure.HResult == Libc.WouldBlock ? null : throw failure;
     }
 
     private SafeFileHandle OpenHandle(string name, FileMode mode, FileAccess access, FileShare share = ShareAll) =>
-        AsIOException(PathOf(name), path => File.OpenHandle(path, mode, access, share));
+        WrapAccessDenied(GetPath(name), path => File.OpenHandle(path, mode, access, share));
 
-    private string PathOf(string name) =>
+    private string GetPath(string name) =>
         Path.GetFileName(name) == name && name.Length > 0
             ? Path.Combine(_directory, name)
             : throw new ArgumentException($"'{name}' is not a plain file name.", nameof(name));

@@ -44,9 +44,9 @@ internal sealed class PosixFile(SafeFileHandle handle, string name) : IDiskFile
         {
             RandomAccess.FlushToDisk(handle);
         }
-        else if (Libc.FlushData(handle) != 0)
+        else if (Libc.Fdatasync(handle) != 0)
         {
-            throw Libc.LastError("Flushing", name);
+            throw Libc.CreateExceptionFromErrno("Flushing", name);
         }
     }
 
@@ -62,11 +62,11 @@ internal sealed class PosixFile(SafeFileHandle handle, string name) : IDiskFile
         }
     }
 
-    public void Forget(long offset, long length)
+    public void DropPageCache(long offset, long length)
     {
         if (OperatingSystem.IsLinux())
         {
-            _ = Libc.Advise(handle, offset, length, Libc.NotNeeded); // Only advice: where it is not taken, nothing is wrong.
+            _ = Libc.PosixFadvise(handle, offset, length, Libc.FadviseDontNeed); // Only advice: where it is not taken, nothing is wrong.
         }
     }
 

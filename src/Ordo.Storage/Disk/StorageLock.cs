@@ -8,18 +8,18 @@ public sealed class StorageLock : IDisposable
 {
     public const string FileName = "lock";
 
-    private readonly IDisposable _held;
+    private readonly IDisposable _handle;
 
-    private StorageLock(IDisposable held) => _held = held;
+    private StorageLock(IDisposable handle) => _handle = handle;
 
     /// <summary>Takes the lock, or throws when another member or process works in this directory.</summary>
-    public static StorageLock Take(IDisk disk)
+    public static StorageLock Acquire(IDisk disk)
     {
         ArgumentNullException.ThrowIfNull(disk);
-        return disk.TryLock(FileName) is { } held
-            ? new StorageLock(held)
+        return disk.TryLock(FileName) is { } handle
+            ? new StorageLock(handle)
             : throw new DirectoryLockedException(disk.ToString() ?? FileName);
     }
 
-    public void Dispose() => _held.Dispose();
+    public void Dispose() => _handle.Dispose();
 }

@@ -12,24 +12,24 @@ internal sealed record FilePrefix(ulong Magic, uint Version)
 
     public static readonly FilePrefix Segment = new(BinaryPrimitives.ReadUInt64LittleEndian("ORDO-WAL"u8), 2);
     public static readonly FilePrefix Snapshot = new(BinaryPrimitives.ReadUInt64LittleEndian("ORDOSNAP"u8), 2);
-    public static readonly FilePrefix Small = new(BinaryPrimitives.ReadUInt64LittleEndian("ORDOFILE"u8), 2);
+    public static readonly FilePrefix AtomicFile = new(BinaryPrimitives.ReadUInt64LittleEndian("ORDOFILE"u8), 2);
 
     public void Write(Span<byte> header)
     {
         BinaryPrimitives.WriteUInt64LittleEndian(header, Magic);
         BinaryPrimitives.WriteUInt32LittleEndian(header[8..], Version);
-        BinaryPrimitives.WriteUInt32LittleEndian(header[12..], Crc32C.Of(header[..12]));
+        BinaryPrimitives.WriteUInt32LittleEndian(header[12..], Crc32C.Compute(header[..12]));
     }
 
     /// <summary>Whether a header starts as it should; false means damage.</summary>
-    /// <exception cref="FormatNewerException">It starts as one of a later version.</exception>
-    /// <exception cref="FormatOlderException">The file has an earlier version.</exception>
-    public bool Check(ReadOnlySpan<byte> header, string file)
+    /// <exception cref="FormatTooNewException">It starts as one of a later version.</exception>
+    /// <exception cref="FormatTooOldException">The file has an earlier version.</exception>
+    public bool IsValid(ReadOnlySpan<byte> header, string file)
     {
         if (
             header.Length < Size
             || BinaryPrimitives.ReadUInt64LittleEndian(header) != Magic
-            || BinaryPrimitives.ReadUInt32LittleEndian(header[12..]) != Crc32C.Of(header[..12])
+            || BinaryPrimitives.ReadUInt32LittleEndian(header[12..]) != Crc32C.Compute(header[..12])
         )
         {
             return false;
@@ -38,12 +38,12 @@ internal sealed record FilePrefix(ulong Magic, uint Version)
         var version = BinaryPrimitives.ReadUInt32LittleEndian(header[8..]);
         if (version > Version)
         {
-            throw new FormatNewerException(file, version, Version);
+            throw new FormatTooNewException(file, version, Version);
         }
 
         if (version > 0 && version < Version)
         {
-            throw new FormatOlderException(file, version, Version);
+            throw new FormatTooOldException(file, version, Version);
         }
 
         return version == Version;

@@ -6,64 +6,65 @@ namespace Ordo.Storage;
 public abstract class StorageException : Exception
 {
     private protected StorageException(string file, string message)
-        : base(message) => File = file;
+        : base(message) => FileName = file;
 
-    public string File { get; }
+    public string FileName { get; }
 }
 
 /// <summary>A file holds something else than what was once written and flushed.</summary>
-public abstract class DamagedException : StorageException
+public abstract class CorruptFileException : StorageException
 {
-    private const string Advice =
+    private const string RecoveryAdvice =
         "Set the directory aside: if the others go on, 'ordo cluster replace' brings this member back, and if not, see docs/OPERATIONS.md.";
 
-    private protected DamagedException(string file, long offset, string what)
-        : base(file, $"'{file}' is damaged at offset {offset}: {what}. {Advice}")
+    private protected CorruptFileException(string file, long offset, string reason)
+        : base(file, $"'{file}' is damaged at offset {offset}: {reason}. {RecoveryAdvice}")
     {
         Offset = offset;
-        Finding = $"'{file}' is damaged at offset {offset}: {what}.";
+        Summary = $"'{file}' is damaged at offset {offset}: {reason}.";
     }
 
     /// <summary>The first sentence of the message: what is damaged, without what to do.</summary>
-    public string Finding { get; }
+    public string Summary { get; }
 
     /// <summary>Where in the file the damage starts, in bytes.</summary>
     public long Offset { get; }
 }
 
 /// <summary>The log is damaged before its end. A torn tail is none: that is cut in silence.</summary>
-public sealed class LogDamagedException(string file, long offset, string what) : DamagedException(file, offset, what);
+public sealed class CorruptLogException(string file, long offset, string reason)
+    : CorruptFileException(file, offset, reason);
 
 /// <summary>A snapshot is damaged.</summary>
-public sealed class SnapshotDamagedException(string file, long offset, string what)
-    : DamagedException(file, offset, what);
+public sealed class CorruptSnapshotException(string file, long offset, string reason)
+    : CorruptFileException(file, offset, reason);
 
 /// <summary>A small file, such as the member's identity, is damaged.</summary>
-public sealed class SmallFileDamagedException(string file, long offset, string what)
-    : DamagedException(file, offset, what);
+public sealed class CorruptAtomicFileException(string file, long offset, string reason)
+    : CorruptFileException(file, offset, reason);
 
 /// <summary>A file was written by a later version of the program.</summary>
-public sealed class FormatNewerException(string file, uint found, uint newest)
+public sealed class FormatTooNewException(string file, uint foundVersion, uint maxSupportedVersion)
     : StorageException(
         file,
-        $"'{file}' has format {found}, this program knows up to {newest}: start a newer ordo on this directory."
+        $"'{file}' has format {foundVersion}, this program knows up to {maxSupportedVersion}: start a newer ordo on this directory."
     )
 {
-    public uint Found { get; } = found;
+    public uint FoundVersion { get; } = foundVersion;
 
-    public uint Newest { get; } = newest;
+    public uint MaxSupportedVersion { get; } = maxSupportedVersion;
 }
 
 /// <summary>A file belongs to another member, or to another cluster.</summary>
-public sealed class WrongIdentityException(string file, LogIdentity found, LogIdentity expected)
+public sealed class IdentityMismatchException(string file, StorageIdentity actual, StorageIdentity expected)
     : StorageException(
         file,
-        $"'{file}' belongs to {found}, not to {expected}: start with the directory of this member."
+        $"'{file}' belongs to {actual}, not to {expected}: start with the directory of this member."
     )
 {
-    public LogIdentity Found { get; } = found;
+    public StorageIdentity Actual { get; } = actual;
 
-    public LogIdentity Expected { get; } = expected;
+    public StorageIdentity Expected { get; } = expected;
 }
 
 /// <summary>Somebody else works in the directory.</summary>
@@ -74,10 +75,10 @@ public sealed class DirectoryLockedException(string directory)
     );
 
 /// <summary>A file was written by an earlier version, whose format this program does not read.</summary>
-public sealed class FormatOlderException(string file, uint found, uint supported)
+public sealed class FormatTooOldException(string file, uint foundVersion, uint supportedVersion)
     : StorageException(
         file,
-        $"'{file}' has format {found}, which an earlier version of Ordo wrote. This version reads only format "
-            + $"{supported} and has changed nothing. Run the earlier version on this directory, or use an empty one "
+        $"'{file}' has format {foundVersion}, which an earlier version of Ordo wrote. This version reads only format "
+            + $"{supportedVersion} and has changed nothing. Run the earlier version on this directory, or use an empty one "
             + "and create each sequence with a start above its last number."
     );

@@ -7,27 +7,27 @@ namespace Ordo.Storage;
 public static class LogDump
 {
     /// <summary>All segments and records from the oldest on; nothing at all for a directory without a log.</summary>
-    /// <remarks>The last is a <see cref="LogEndItem"/>, or a <see cref="LogProblemItem"/> where the log cannot be
+    /// <remarks>The last is a <see cref="LogEndItem"/>, or a <see cref="LogErrorItem"/> where the log cannot be
     /// trusted further.</remarks>
-    public static IEnumerable<LogItem> Read(IDisk disk)
+    public static IEnumerable<LogScanItem> Read(IDisk disk)
     {
         ArgumentNullException.ThrowIfNull(disk);
-        return ReadAll(new LogWalk(disk, expected: null));
+        return ReadAll(new LogScanner(disk, expected: null));
     }
 
-    private static IEnumerable<LogItem> ReadAll(LogWalk walk)
+    private static IEnumerable<LogScanItem> ReadAll(LogScanner scanner)
     {
-        using var items = walk.Items().GetEnumerator();
+        using var items = scanner.Scan().GetEnumerator();
         while (true)
         {
-            var problem = Advance(items, out var more);
-            if (problem is not null)
+            var error = MoveNextOrGetError(items, out var hasNext);
+            if (error is not null)
             {
-                yield return problem;
+                yield return error;
                 yield break;
             }
 
-            if (!more)
+            if (!hasNext)
             {
                 break;
             }
@@ -35,23 +35,23 @@ public static class LogDump
             yield return items.Current;
         }
 
-        if (walk.Problem is { } beforeTheEnd)
+        if (scanner.HeaderError is { } headerError)
         {
-            yield return new LogProblemItem(beforeTheEnd.File, 0, beforeTheEnd);
+            yield return new LogErrorItem(headerError.FileName, 0, headerError);
         }
     }
 
-    private static LogProblemItem? Advance(IEnumerator<LogItem> items, out bool more)
+    private static LogErrorItem? MoveNextOrGetError(IEnumerator<LogScanItem> items, out bool hasNext)
     {
         try
         {
-            more = items.MoveNext();
+            hasNext = items.MoveNext();
             return null;
         }
-        catch (LogDamagedException damage)
+        catch (CorruptLogException exception)
         {
-            more = false;
-            return new LogProblemItem(damage.File, damage.Offset, damage);
+            hasNext = false;
+            return new LogErrorItem(exception.FileName, exception.Offset, exception);
         }
     }
 }

@@ -7,27 +7,32 @@ namespace Ordo.Storage;
 /// <remarks>Its checksum starts from cluster, member and generation and covers the offset: neither what an earlier use
 /// left nor bytes of a payload can pass for it. So a valid later header shows that everything before it was flushed
 /// once.</remarks>
-/// <param name="Number">The number of the record, one more than that of the record before, from 1.</param>
-/// <param name="Mark">The number of the newest record that was flushed before this one was written.</param>
-internal readonly record struct RecordHeader(int PayloadBytes, uint PayloadChecksum, ulong Number, ulong Mark)
+/// <param name="RecordNumber">The number of the record, one more than that of the record before, from 1.</param>
+/// <param name="LastFlushedRecordNumber">The number of the newest record that was flushed before this one was written.</param>
+internal readonly record struct RecordHeader(
+    int PayloadBytes,
+    uint PayloadChecksum,
+    ulong RecordNumber,
+    ulong LastFlushedRecordNumber
+)
 {
     public const int Size = 32;
     public const int Alignment = 8;
     private const uint Magic = 0x4345524F; // "OREC"
 
-    public int RecordBytes => RecordBytesFor(PayloadBytes);
+    public int RecordBytes => GetRecordBytes(PayloadBytes);
 
     /// <summary>The whole length of a record with such a payload: header, payload, padding.</summary>
-    public static int RecordBytesFor(int payloadBytes) => Size + Padded(payloadBytes);
+    public static int GetRecordBytes(int payloadBytes) => Size + AlignUp(payloadBytes);
 
     public void Write(Span<byte> bytes, uint segmentSeed, int offset)
     {
         BinaryPrimitives.WriteUInt32LittleEndian(bytes, Magic);
         BinaryPrimitives.WriteInt32LittleEndian(bytes[8..], PayloadBytes);
         BinaryPrimitives.WriteUInt32LittleEndian(bytes[12..], PayloadChecksum);
-        BinaryPrimitives.WriteUInt64LittleEndian(bytes[16..], Number);
-        BinaryPrimitives.WriteUInt64LittleEndian(bytes[24..], Mark);
-        BinaryPrimitives.WriteUInt32LittleEndian(bytes[4..], Checksum(bytes, segmentSeed, offset));
+        BinaryPrimitives.WriteUInt64LittleEndian(bytes[16..], RecordNumber);
+        BinaryPrimitives.WriteUInt64LittleEndian(bytes[24..], LastFlushedRecordNumber);
+        BinaryPrimitives.WriteUInt32LittleEndian(bytes[4..], ComputeChecksum(bytes, segmentSeed, offset));
     }
 
     /// <summary>Reads the header of a record at an offset of a segment, whose payload may still be torn.</summary>
@@ -38,20 +43,20 @@ internal readonly record struct RecordHeader(int PayloadBytes, uint PayloadCheck
     public static bool TryRead(
         ReadOnlySpan<byte> bytes,
         int offset,
-        long left,
+        long remainingBytes,
         uint segmentSeed,
         out RecordHeader header
     )
     {
         header = default;
-        if (bytes.Length < Size || left < Size)
+        if (bytes.Length < Size || remainingBytes < Size)
         {
             return false;
         }
 
         if (
             BinaryPrimitives.ReadUInt32LittleEndian(bytes) != Magic
-            || BinaryPrimitives.ReadUInt32LittleEndian(bytes[4..]) != Checksum(bytes, segmentSeed, offset)
+            || BinaryPrimitives.ReadUInt32LittleEndian(bytes[4..]) != ComputeChecksum(bytes, segmentSeed, offset)
         )
         {
             return false;
@@ -63,18 +68,18 @@ internal readonly record struct RecordHeader(int PayloadBytes, uint PayloadCheck
             BinaryPrimitives.ReadUInt64LittleEndian(bytes[16..]),
             BinaryPrimitives.ReadUInt64LittleEndian(bytes[24..])
         );
-        return header.Mark < header.Number
+        return header.LastFlushedRecordNumber < header.RecordNumber
             && header.PayloadBytes >= 0
-            && header.PayloadBytes <= left - Size
-            && header.RecordBytes <= left;
+            && header.PayloadBytes <= remainingBytes - Size
+            && header.RecordBytes <= remainingBytes;
     }
 
     /// <summary>Whether payload and padding of a record at an offset are what the header says.</summary>
-    public bool PayloadIsWhole(ReadOnlySpan<byte> segment, int offset) =>
-        Crc32C.Of(segment.Slice(offset + Size, RecordBytes - Size)) == PayloadChecksum;
+    public bool IsPayloadValid(ReadOnlySpan<byte> segment, int offset) =>
+        Crc32C.Compute(segment.Slice(offset + Size, RecordBytes - Size)) == PayloadChecksum;
 
-    private static int Padded(int bytes) => (bytes + (Alignment - 1)) & -Alignment;
+    private static int AlignUp(int bytes) => (bytes + (Alignment - 1)) & -Alignment;
 
-    private static uint Checksum(ReadOnlySpan<byte> bytes, uint segmentSeed, int offset) =>
-        Crc32C.Of(bytes[8..Size], Crc32C.Of((ulong)offset, segmentSeed));
+    private static uint ComputeChecksum(ReadOnlySpan<byte> bytes, uint segmentSeed, int offset) =>
+        Crc32C.Compute(bytes[8..Size], Crc32C.Compute((ulong)offset, segmentSeed));
 }

@@ -7,16 +7,16 @@ namespace Ordo.Storage;
 /// The head of a segment file. It is durable before the file gets its name, so that a file of that name always has one.
 /// </summary>
 /// <remarks>
-/// Every record before <paramref name="FirstRecord"/> was flushed before this was written: none of those may be
+/// Every record before <paramref name="FirstRecordNumber"/> was flushed before this was written: none of those may be
 /// missing.
 /// </remarks>
 /// <param name="Generation">
 /// The number of this use of a segment file: one more than that of the segment before, never used twice.
 /// </param>
 internal readonly record struct SegmentHeader(
-    LogIdentity Identity,
+    StorageIdentity Identity,
     ulong Generation,
-    ulong FirstRecord,
+    ulong FirstRecordNumber,
     long SegmentBytes
 )
 {
@@ -26,7 +26,7 @@ internal readonly record struct SegmentHeader(
     public const int FirstRecordOffset = 48;
 
     private const int IdentityOffset = FilePrefix.Size;
-    private const int ChecksumOffset = IdentityOffset + LogIdentity.Size;
+    private const int ChecksumOffset = IdentityOffset + StorageIdentity.Size;
     private const int GenerationOffset = ChecksumOffset + 4;
 
     /// <summary>What the checksum of each record of this segment starts from: cluster, member and generation.</summary>
@@ -34,9 +34,9 @@ internal readonly record struct SegmentHeader(
     {
         get
         {
-            Span<byte> identity = stackalloc byte[LogIdentity.Size];
+            Span<byte> identity = stackalloc byte[StorageIdentity.Size];
             Identity.Write(identity);
-            return Crc32C.Of(Generation, Crc32C.Of(identity));
+            return Crc32C.Compute(Generation, Crc32C.Compute(identity));
         }
     }
 
@@ -45,9 +45,9 @@ internal readonly record struct SegmentHeader(
         FilePrefix.Segment.Write(bytes);
         Identity.Write(bytes[IdentityOffset..]);
         BinaryPrimitives.WriteUInt64LittleEndian(bytes[GenerationOffset..], Generation);
-        BinaryPrimitives.WriteUInt64LittleEndian(bytes[FirstRecordOffset..], FirstRecord);
+        BinaryPrimitives.WriteUInt64LittleEndian(bytes[FirstRecordOffset..], FirstRecordNumber);
         BinaryPrimitives.WriteInt64LittleEndian(bytes[(FirstRecordOffset + 8)..], SegmentBytes);
-        BinaryPrimitives.WriteUInt32LittleEndian(bytes[ChecksumOffset..], Checksum(bytes));
+        BinaryPrimitives.WriteUInt32LittleEndian(bytes[ChecksumOffset..], ComputeChecksum(bytes));
     }
 
     /// <summary>Reads a header; false means damage.</summary>
@@ -55,23 +55,23 @@ internal readonly record struct SegmentHeader(
     {
         header = default;
         if (
-            !FilePrefix.Segment.Check(bytes, file)
+            !FilePrefix.Segment.IsValid(bytes, file)
             || bytes.Length < Size
-            || BinaryPrimitives.ReadUInt32LittleEndian(bytes[ChecksumOffset..]) != Checksum(bytes)
+            || BinaryPrimitives.ReadUInt32LittleEndian(bytes[ChecksumOffset..]) != ComputeChecksum(bytes)
         )
         {
             return false;
         }
 
         header = new SegmentHeader(
-            LogIdentity.Read(bytes[IdentityOffset..]),
+            StorageIdentity.Read(bytes[IdentityOffset..]),
             BinaryPrimitives.ReadUInt64LittleEndian(bytes[GenerationOffset..]),
             BinaryPrimitives.ReadUInt64LittleEndian(bytes[FirstRecordOffset..]),
             BinaryPrimitives.ReadInt64LittleEndian(bytes[(FirstRecordOffset + 8)..])
         );
-        return header.FirstRecord > 0 && header.SegmentBytes is >= Size and <= WalOptions.MaxSegmentBytes;
+        return header.FirstRecordNumber > 0 && header.SegmentBytes is >= Size and <= WalOptions.MaxSegmentBytes;
     }
 
-    private static uint Checksum(ReadOnlySpan<byte> bytes) =>
-        Crc32C.Of(bytes[GenerationOffset..Size], Crc32C.Of(bytes[..ChecksumOffset]));
+    private static uint ComputeChecksum(ReadOnlySpan<byte> bytes) =>
+        Crc32C.Compute(bytes[GenerationOffset..Size], Crc32C.Compute(bytes[..ChecksumOffset]));
 }

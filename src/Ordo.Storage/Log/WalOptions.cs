@@ -21,7 +21,7 @@ public sealed record WalOptions
     /// <remarks>
     /// A log that was never that long keeps no more than it used; a new segment costs a write of its whole size.
     /// </remarks>
-    public const int MaxSpares = 32;
+    public const int MaxSpareSegments = 32;
 
     /// <summary>
     /// The size of a segment file in bytes, a multiple of 8; default 16 MiB, sane from 1 MiB to 256 MiB.
@@ -32,7 +32,7 @@ public sealed record WalOptions
     public int MaxPayloadBytes { get; init; } = DefaultMaxPayloadBytes;
 
     /// <summary>
-    /// What <see cref="WriteAheadLog.HasRoomFor"/> keeps back on a full disk: several hundred records of term and vote.
+    /// What <see cref="WriteAheadLog.HasCapacityFor"/> keeps back on a full disk: several hundred records of term and vote.
     /// </summary>
     public int ReserveBytes { get; init; } = 64 * 1024;
 

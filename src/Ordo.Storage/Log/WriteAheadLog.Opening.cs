@@ -3,7 +3,7 @@ namespace Ordo.Storage;
 /// <content>Opening: read all, cut the torn tail, make sure that what was read is durable.</content>
 public sealed partial class WriteAheadLog
 {
-    private WriteAheadLog(IDisk disk, LogIdentity identity, WalOptions options, SpareSegments spares)
+    private WriteAheadLog(IDisk disk, StorageIdentity identity, WalOptions options, SpareSegmentPool spares)
     {
         _disk = disk;
         _identity = identity;
@@ -16,12 +16,12 @@ public sealed partial class WriteAheadLog
     /// </summary>
     /// <remarks>A payload is valid during the call only; empty records are left out. What is handed over is durable
     /// when this returns. Records that were released shortly before a crash may be among them.</remarks>
-    /// <exception cref="LogDamagedException">
+    /// <exception cref="CorruptLogException">
     /// A flushed record is not there any more. What was handed over is to be forgotten.
     /// </exception>
     public static WriteAheadLog Open(
         IDisk disk,
-        LogIdentity identity,
+        StorageIdentity identity,
         WalOptions options,
         Action<ulong, ulong, ReadOnlyMemory<byte>> onRecord
     )
@@ -30,36 +30,36 @@ public sealed partial class WriteAheadLog
         ArgumentNullException.ThrowIfNull(options);
         ArgumentNullException.ThrowIfNull(onRecord);
         options.Validate();
-        var walk = new LogWalk(disk, identity);
-        if (walk.Problem is { } problem)
+        var scanner = new LogScanner(disk, identity);
+        if (scanner.HeaderError is { } error)
         {
-            throw problem;
+            throw error;
         }
 
-        RecordItem? newest = null;
+        RecordItem? lastRecord = null;
         LogEndItem? end = null;
-        foreach (var item in walk.Items())
+        foreach (var item in scanner.Scan())
         {
             if (item is RecordItem record)
             {
-                newest = record;
+                lastRecord = record;
                 if (!record.Payload.IsEmpty)
                 {
-                    onRecord(record.Number, record.Generation, record.Payload);
+                    onRecord(record.RecordNumber, record.Generation, record.Payload);
                 }
             }
 
             end = item as LogEndItem;
         }
 
-        var log = new WriteAheadLog(disk, identity, options, new SpareSegments(disk, options.SegmentBytes));
+        var log = new WriteAheadLog(disk, identity, options, new SpareSegmentPool(disk, options.SegmentBytes));
         if (end is null)
         {
             log.StartFirstSegment();
         }
         else
         {
-            log.GoOn(walk, newest, end);
+            log.ResumeLastSegment(scanner, lastRecord, end);
         }
 
         return log;
@@ -67,56 +67,56 @@ public sealed partial class WriteAheadLog
 
     private void StartFirstSegment()
     {
-        while (_spares.Prepare() is var state && state != SpareState.Ready)
+        while (_spares.Preallocate() is var state && state != SpareSegmentState.Ready)
         {
-            if (state == SpareState.DiskFull)
+            if (state == SpareSegmentState.DiskFull)
             {
-                throw new DiskFullException(SegmentName.OfSegment(1));
+                throw new DiskFullException(SegmentFileName.ForSegment(1));
             }
         }
 
-        var header = new SegmentHeader(_identity, Generation: 1, FirstRecord: 1, _options.SegmentBytes);
-        _current = new Writable(_spares.Take(header), header, SegmentHeader.Size);
+        var header = new SegmentHeader(_identity, Generation: 1, FirstRecordNumber: 1, _options.SegmentBytes);
+        _activeSegment = new SegmentWriter(_spares.ActivateSpare(header), header, SegmentHeader.Size);
     }
 
-    private void GoOn(LogWalk walk, RecordItem? newest, LogEndItem end)
+    private void ResumeLastSegment(LogScanner scanner, RecordItem? lastRecord, LogEndItem end)
     {
-        foreach (var segment in walk.Segments.SkipLast(1))
+        foreach (var segment in scanner.Segments.SkipLast(1))
         {
-            _sealed.Enqueue(segment);
+            _closedSegments.Enqueue(segment);
         }
 
-        var file = _disk.Open(end.File);
-        if (newest?.File == end.File)
+        var file = _disk.Open(end.FileName);
+        if (lastRecord?.FileName == end.FileName)
         {
             // The process before may have died of a failed flush of this record. Then the system still shows it and
             // will never write it: only a new write makes the flush below mean something. The bytes are the same, so a
             // crash meanwhile does no harm.
-            file.Write(newest.Offset, walk.LastSegmentBytes[(int)newest.Offset..(int)end.Offset]);
+            file.Write(lastRecord.Offset, scanner.LastSegmentBytes[(int)lastRecord.Offset..(int)end.Offset]);
         }
 
-        Cut(file, walk.LastSegmentBytes, end);
+        ZeroTornTail(file, scanner.LastSegmentBytes, end);
         file.Flush();
         _disk.FlushDirectory();
-        _current = new Writable(file, walk.Segments[^1].Header, (int)end.Offset);
-        LastRecord = FlushedRecord = end.NextRecord - 1;
-        _newestIsEmpty = newest?.Payload.IsEmpty ?? true;
+        _activeSegment = new SegmentWriter(file, scanner.Segments[^1].Header, (int)end.Offset);
+        LastRecordNumber = FlushedRecordNumber = end.NextRecordNumber - 1;
+        _isLastRecordEmpty = lastRecord?.Payload.IsEmpty ?? true;
     }
 
     /// <summary>
     /// Zeros what is not zero behind the last whole record, so that nothing stale is there when the next one is torn.
     /// </summary>
-    private static void Cut(IDiskFile file, ReadOnlySpan<byte> segment, LogEndItem end)
+    private static void ZeroTornTail(IDiskFile file, ReadOnlySpan<byte> segment, LogEndItem end)
     {
         const int ChunkBytes = 64 * 1024;
         var zeros = new byte[ChunkBytes];
-        var rest = segment.Slice((int)end.Offset, (int)end.TornBytes);
-        for (var done = 0; done < rest.Length; done += ChunkBytes)
+        var tail = segment.Slice((int)end.Offset, (int)end.TornBytes);
+        for (var offset = 0; offset < tail.Length; offset += ChunkBytes)
         {
-            var chunk = rest.Slice(done, Math.Min(ChunkBytes, rest.Length - done));
+            var chunk = tail.Slice(offset, Math.Min(ChunkBytes, tail.Length - offset));
             if (chunk.ContainsAnyExcept((byte)0))
             {
-                file.Write(end.Offset + done, zeros.AsSpan(0, chunk.Length));
+                file.Write(end.Offset + offset, zeros.AsSpan(0, chunk.Length));
             }
         }
     }

@@ -4,71 +4,75 @@ namespace Ordo.Storage;
 /// it.</content>
 public sealed partial class WriteAheadLog
 {
-    private ulong _damaged; // The generation of the segment that was found so last.
+    private ulong _corruptGeneration; // The generation of the segment that was found so last.
 
     /// <summary>
     /// Whether the segment that is written to is damaged. The next record begins another one, if one is ready.
     /// </summary>
-    public bool IsDamaged => Volatile.Read(ref _damaged) == Generation;
+    public bool IsActiveSegmentCorrupt => Volatile.Read(ref _corruptGeneration) == ActiveGeneration;
 
     /// <summary>
     /// Reads everything that is flushed again, a piece with each step. It may run beside the one thread that writes.
     /// </summary>
     /// <remarks>A segment may be released and used again meanwhile: damage in a file that is gone is none.</remarks>
-    /// <exception cref="LogDamagedException">It is not as it was written, or cannot be read.</exception>
-    public IEnumerable<int> ReadAgain(byte[] piece)
+    /// <exception cref="CorruptLogException">It is not as it was written, or cannot be read.</exception>
+    public IEnumerable<int> Scrub(byte[] buffer)
     {
-        foreach (var name in _disk.List().Where(static name => SegmentName.IsSegment(name, out _)))
+        foreach (var name in _disk.ListFiles().Where(static name => SegmentFileName.TryParseSegment(name, out _)))
         {
             using var file = _disk.Open(name, FileAccess.Read);
             var header = ReadHeader(name);
-            var check = new RecordCheck(name, header);
-            while (EndOf(header) is var end && (check.IsWithin || check.Next < end))
+            var verifier = new RecordVerifier(name, header);
+            while (
+                GetEndRecordNumber(header) is var end && (verifier.IsInsideRecord || verifier.NextRecordNumber < end)
+            )
             {
-                var offset = check.Offset;
-                var count = Read(file, name, offset, piece);
-                check.Take(piece.AsSpan(0, count), end);
-                file.Forget(offset, check.Offset - offset); // So that the next look is at the disk, and not at the system's memory.
+                var offset = verifier.Offset;
+                var count = ReadOrThrowCorrupt(file, name, offset, buffer);
+                verifier.Verify(buffer.AsSpan(0, count), end);
+                file.DropPageCache(offset, verifier.Offset - offset); // So that the next look is at the disk, and not at the system's memory.
                 yield return count;
             }
         }
     }
 
     /// <summary>Notes that a segment is damaged: it is left as soon as that can be, and never used again.</summary>
-    public void Distrust(string file)
+    public void MarkSegmentCorrupt(string file)
     {
-        SegmentName.IsSegment(file, out var generation);
-        Volatile.Write(ref _damaged, generation);
+        SegmentFileName.TryParseSegment(file, out var generation);
+        Volatile.Write(ref _corruptGeneration, generation);
     }
 
     /// <summary>The first record that is not in a segment, or is not flushed yet.</summary>
-    private ulong EndOf(in SegmentHeader segment)
+    private ulong GetEndRecordNumber(in SegmentHeader segment)
     {
-        var flushed = FlushedRecord;
+        var flushed = FlushedRecordNumber;
         Interlocked.MemoryBarrier(); // What is flushed later may be in the next segment.
-        return segment.Generation == Generation
+        return segment.Generation == ActiveGeneration
             ? flushed + 1
-            : ReadHeader(SegmentName.OfSegment(segment.Generation + 1)).FirstRecord;
+            : ReadHeader(SegmentFileName.ForSegment(segment.Generation + 1)).FirstRecordNumber;
     }
 
     private SegmentHeader ReadHeader(string name)
     {
         var bytes = new byte[SegmentHeader.Size];
         using var file = _disk.Open(name, FileAccess.Read);
-        return Read(file, name, 0, bytes) == bytes.Length && SegmentHeader.TryRead(bytes, name, out var header)
+        return
+            ReadOrThrowCorrupt(file, name, 0, bytes) == bytes.Length
+            && SegmentHeader.TryRead(bytes, name, out var header)
             ? header
-            : throw new LogDamagedException(name, 0, "its header is not that of this segment");
+            : throw new CorruptLogException(name, 0, "its header is not that of this segment");
     }
 
-    private static int Read(IDiskFile file, string name, long offset, byte[] piece)
+    private static int ReadOrThrowCorrupt(IDiskFile file, string name, long offset, byte[] buffer)
     {
         try
         {
-            return file.Read(offset, piece);
+            return file.Read(offset, buffer);
         }
         catch (IOException failure)
         {
-            throw new LogDamagedException(name, offset, $"it cannot be read ({failure.Message})");
+            throw new CorruptLogException(name, offset, $"it cannot be read ({failure.Message})");
         }
     }
 }

@@ -12,27 +12,27 @@ namespace Ordo.Storage;
 /// <para>At most one record is unflushed at any time. That makes the end of the log decidable: a record that is not
 /// whole is a torn tail if nothing valid follows, and damage otherwise. Only the newest record, if it goes bad after
 /// its flush, passes for a torn one.</para>
-/// <para>After the first failed write or flush every call throws <see cref="LogBrokenException"/>. A full disk is found
-/// before a write and is a refusal: <see cref="HasRoomFor"/>.</para>
+/// <para>After the first failed write or flush every call throws <see cref="WalFailedException"/>. A full disk is found
+/// before a write and is a refusal: <see cref="HasCapacityFor"/>.</para>
 /// </remarks>
 public sealed partial class WriteAheadLog : IDisposable
 {
     private readonly IDisk _disk;
-    private readonly LogIdentity _identity;
+    private readonly StorageIdentity _identity;
     private readonly WalOptions _options;
-    private readonly SpareSegments _spares;
-    private readonly Queue<LogWalk.Segment> _sealed = new();
-    private readonly ByteWriter _record = new(4096);
-    private Writable? _current;
+    private readonly SpareSegmentPool _spares;
+    private readonly Queue<LogScanner.Segment> _closedSegments = new();
+    private readonly ByteWriter _recordBuffer = new(4096);
+    private SegmentWriter? _activeSegment;
     private IOException? _failure;
-    private bool _newestIsEmpty = true;
-    private int _newestBytes;
+    private bool _isLastRecordEmpty = true;
+    private int _lastRecordBytes;
 
     /// <summary>The number of the newest record that was written, flushed or not; 0 before the first.</summary>
-    public ulong LastRecord { get; private set; }
+    public ulong LastRecordNumber { get; private set; }
 
     /// <summary>The number of the newest record that is flushed; the one after it may be on its way.</summary>
-    public ulong FlushedRecord { get; private set; }
+    public ulong FlushedRecordNumber { get; private set; }
 
     public long FlushCount { get; private set; }
 
@@ -40,21 +40,24 @@ public sealed partial class WriteAheadLog : IDisposable
     public long FlushedBytes { get; private set; }
 
     /// <summary>How many segments hold records, spares not counted.</summary>
-    public int SegmentCount => _sealed.Count + 1;
+    public int SegmentCount => _closedSegments.Count + 1;
 
-    public ulong Generation => Current.Header.Generation;
+    public ulong ActiveGeneration => ActiveSegment.Header.Generation;
 
-    public ulong OldestGeneration => _sealed.TryPeek(out var oldest) ? oldest.Header.Generation : Generation;
+    public ulong OldestGeneration =>
+        _closedSegments.TryPeek(out var oldest) ? oldest.Header.Generation : ActiveGeneration;
 
     public long DiskBytes =>
-        _sealed.Sum(segment => segment.Header.SegmentBytes) + Current.Header.SegmentBytes + _spares.DiskBytes;
+        _closedSegments.Sum(segment => segment.Header.SegmentBytes)
+        + ActiveSegment.Header.SegmentBytes
+        + _spares.DiskBytes;
 
-    private Writable Current => _current ?? throw new ObjectDisposedException(nameof(WriteAheadLog));
+    private SegmentWriter ActiveSegment => _activeSegment ?? throw new ObjectDisposedException(nameof(WriteAheadLog));
 
     public static bool Exists(IDisk disk)
     {
         ArgumentNullException.ThrowIfNull(disk);
-        return disk.List().Any(name => SegmentName.IsSegment(name, out _));
+        return disk.ListFiles().Any(name => SegmentFileName.TryParseSegment(name, out _));
     }
 
     /// <summary>
@@ -64,15 +67,15 @@ public sealed partial class WriteAheadLog : IDisposable
     {
         ArgumentNullException.ThrowIfNull(record);
         record.Clear();
-        record.Take(RecordHeader.Size);
+        record.Reserve(RecordHeader.Size);
     }
 
     /// <summary>Writes a record with a copy of the payload. See <see cref="Write(ByteWriter)"/>.</summary>
     public WalPosition Write(ReadOnlySpan<byte> payload)
     {
-        StartRecord(_record);
-        _record.Raw(payload);
-        return Write(_record);
+        StartRecord(_recordBuffer);
+        _recordBuffer.WriteBytes(payload);
+        return Write(_recordBuffer);
     }
 
     /// <summary>
@@ -87,30 +90,30 @@ public sealed partial class WriteAheadLog : IDisposable
         var payloadBytes = record.Length - RecordHeader.Size;
         ArgumentOutOfRangeException.ThrowIfNegative(payloadBytes);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(payloadBytes, _options.MaxPayloadBytes);
-        ThrowIfBroken();
-        if (FlushedRecord != LastRecord)
+        ThrowIfFailed();
+        if (FlushedRecordNumber != LastRecordNumber)
         {
-            throw new InvalidOperationException($"Record {LastRecord} is not flushed yet.");
+            throw new InvalidOperationException($"Record {LastRecordNumber} is not flushed yet.");
         }
 
-        if (StartsSegment(payloadBytes))
+        if (NeedsNewSegment(payloadBytes))
         {
-            TurnToNextSegment();
+            RotateSegment();
         }
 
         try
         {
-            Current.Append(record, LastRecord + 1, FlushedRecord);
+            ActiveSegment.Append(record, LastRecordNumber + 1, FlushedRecordNumber);
         }
         catch (IOException failure)
         {
-            throw Break(failure);
+            throw MarkFailed(failure);
         }
 
-        LastRecord++;
-        _newestIsEmpty = payloadBytes == 0;
-        _newestBytes = RecordHeader.RecordBytesFor(payloadBytes);
-        return new WalPosition(LastRecord, Generation);
+        LastRecordNumber++;
+        _isLastRecordEmpty = payloadBytes == 0;
+        _lastRecordBytes = RecordHeader.GetRecordBytes(payloadBytes);
+        return new WalPosition(LastRecordNumber, ActiveGeneration);
     }
 
     /// <summary>
@@ -119,24 +122,24 @@ public sealed partial class WriteAheadLog : IDisposable
     /// </summary>
     public void Flush()
     {
-        ThrowIfBroken();
-        if (FlushedRecord == LastRecord)
+        ThrowIfFailed();
+        if (FlushedRecordNumber == LastRecordNumber)
         {
             throw new InvalidOperationException("There is nothing to flush.");
         }
 
         try
         {
-            Current.File.Flush();
+            ActiveSegment.File.Flush();
         }
         catch (IOException failure)
         {
-            throw Break(failure);
+            throw MarkFailed(failure);
         }
 
-        FlushedRecord = LastRecord;
+        FlushedRecordNumber = LastRecordNumber;
         FlushCount++;
-        FlushedBytes += _newestBytes;
+        FlushedBytes += _lastRecordBytes;
     }
 
     /// <summary>
@@ -144,10 +147,10 @@ public sealed partial class WriteAheadLog : IDisposable
     /// </summary>
     /// <remarks>The loss of the newest record cannot be told from a torn tail; with another behind it, it is as safe as
     /// the rest. To be called when the log has been idle for a while and before a graceful stop.</remarks>
-    public void Seal()
+    public void SealTail()
     {
-        ThrowIfBroken();
-        if (!_newestIsEmpty && !StartsSegment(0))
+        ThrowIfFailed();
+        if (!_isLastRecordEmpty && !NeedsNewSegment(0))
         {
             Write([]);
             Flush();
@@ -155,26 +158,30 @@ public sealed partial class WriteAheadLog : IDisposable
     }
 
     /// <summary>Whether a record with such a payload will be the first of a new segment.</summary>
-    public bool StartsSegment(int payloadBytes) =>
-        RecordHeader.RecordBytesFor(payloadBytes) > Current.BytesLeft || (IsDamaged && _spares.IsReady);
+    public bool NeedsNewSegment(int payloadBytes) =>
+        RecordHeader.GetRecordBytes(payloadBytes) > ActiveSegment.RemainingBytes
+        || (IsActiveSegmentCorrupt && _spares.HasSpare);
 
     /// <summary>
     /// Whether such a record fits for certain. On a full disk a reserve is left for what a member needs: term and vote.
     /// </summary>
-    public bool HasRoomFor(int payloadBytes) =>
+    public bool HasCapacityFor(int payloadBytes) =>
         _failure is null
-        && (_spares.IsReady || RecordHeader.RecordBytesFor(payloadBytes) + _options.ReserveBytes <= Current.BytesLeft);
+        && (
+            _spares.HasSpare
+            || RecordHeader.GetRecordBytes(payloadBytes) + _options.ReserveBytes <= ActiveSegment.RemainingBytes
+        );
 
     /// <summary>
-    /// As <see cref="HasRoomFor"/>, but prepares the next segment. A record of term or vote may take from the reserve.
+    /// As <see cref="HasCapacityFor"/>, but prepares the next segment. A record of term or vote may take from the reserve.
     /// </summary>
-    public bool MakeRoomFor(int payloadBytes, bool fromReserve = false)
+    public bool TryEnsureCapacity(int payloadBytes, bool useReserve = false)
     {
-        while (!HasRoomFor(payloadBytes))
+        while (!HasCapacityFor(payloadBytes))
         {
-            if (Prepare() == SpareState.DiskFull)
+            if (PreallocateSpareSegment() == SpareSegmentState.DiskFull)
             {
-                return fromReserve && !StartsSegment(payloadBytes);
+                return useReserve && !NeedsNewSegment(payloadBytes);
             }
         }
 
@@ -185,18 +192,18 @@ public sealed partial class WriteAheadLog : IDisposable
     /// Does one small step, about a millisecond, of preparing the next segment, so that turning to it costs nothing.
     /// </summary>
     /// <remarks>
-    /// To be called when no record waits, until it is <see cref="SpareState.Ready"/>, and now and then on a full disk.
+    /// To be called when no record waits, until it is <see cref="SpareSegmentState.Ready"/>, and now and then on a full disk.
     /// </remarks>
-    public SpareState Prepare()
+    public SpareSegmentState PreallocateSpareSegment()
     {
-        ThrowIfBroken();
+        ThrowIfFailed();
         try
         {
-            return _spares.Prepare();
+            return _spares.Preallocate();
         }
         catch (IOException failure)
         {
-            throw Break(failure);
+            throw MarkFailed(failure);
         }
     }
 
@@ -204,82 +211,86 @@ public sealed partial class WriteAheadLog : IDisposable
     /// Frees the segments older than a generation, whose records are in a snapshot; not the one of the newest record.
     /// </summary>
     /// <remarks>A crash may bring back segments that were freed shortly before.</remarks>
-    public void ReleaseBefore(ulong generation)
+    public void ReleaseSegmentsBefore(ulong generation)
     {
-        ThrowIfBroken();
+        ThrowIfFailed();
         try
         {
             while (
-                _sealed.TryPeek(out var oldest) && oldest.Header.Generation < generation && !HoldsNewestRecord(oldest)
+                _closedSegments.TryPeek(out var oldest)
+                && oldest.Header.Generation < generation
+                && !ContainsLastRecord(oldest)
             )
             {
-                _spares.GiveBack(
-                    oldest.File,
+                _spares.Recycle(
+                    oldest.FileName,
                     oldest.Header.SegmentBytes,
-                    isSound: oldest.Header.Generation != Volatile.Read(ref _damaged)
+                    isIntact: oldest.Header.Generation != Volatile.Read(ref _corruptGeneration)
                 );
-                _sealed.Dequeue();
+                _closedSegments.Dequeue();
             }
         }
         catch (IOException failure)
         {
-            throw Break(failure);
+            throw MarkFailed(failure);
         }
     }
 
     /// <summary>Closes the files. What is not flushed is as uncertain as in a crash.</summary>
     public void Dispose()
     {
-        _current?.File.Dispose();
-        _current = null;
+        _activeSegment?.File.Dispose();
+        _activeSegment = null;
         _spares.Dispose();
     }
 
     /// <summary>The newest record lies before the current segment as long as that one is empty.</summary>
-    private bool HoldsNewestRecord(LogWalk.Segment segment) =>
-        Current.Header.FirstRecord > LastRecord && segment.Header.Generation + 1 == Generation;
+    private bool ContainsLastRecord(LogScanner.Segment segment) =>
+        ActiveSegment.Header.FirstRecordNumber > LastRecordNumber && segment.Header.Generation + 1 == ActiveGeneration;
 
-    private void TurnToNextSegment()
+    private void RotateSegment()
     {
-        var header = new SegmentHeader(_identity, Generation + 1, LastRecord + 1, _options.SegmentBytes);
-        while (Prepare() is var state && state != SpareState.Ready)
+        var header = new SegmentHeader(_identity, ActiveGeneration + 1, LastRecordNumber + 1, _options.SegmentBytes);
+        while (PreallocateSpareSegment() is var state && state != SpareSegmentState.Ready)
         {
-            if (state == SpareState.DiskFull)
+            if (state == SpareSegmentState.DiskFull)
             {
-                throw new DiskFullException(SegmentName.OfSegment(header.Generation));
+                throw new DiskFullException(SegmentFileName.ForSegment(header.Generation));
             }
         }
 
         try
         {
-            var next = new Writable(_spares.Take(header), header, SegmentHeader.Size);
-            Current.File.Dispose();
-            _sealed.Enqueue(new LogWalk.Segment(SegmentName.OfSegment(Generation), Current.Header));
-            _current = next;
+            var next = new SegmentWriter(_spares.ActivateSpare(header), header, SegmentHeader.Size);
+            ActiveSegment.File.Dispose();
+            _closedSegments.Enqueue(
+                new LogScanner.Segment(SegmentFileName.ForSegment(ActiveGeneration), ActiveSegment.Header)
+            );
+            _activeSegment = next;
         }
         catch (IOException failure)
         {
-            throw Break(failure);
+            throw MarkFailed(failure);
         }
     }
 
-    private LogBrokenException Break(IOException failure)
+    private WalFailedException MarkFailed(IOException failure)
     {
         _failure = failure;
-        return new LogBrokenException(failure);
+        return new WalFailedException(failure);
     }
 
-    private void ThrowIfBroken()
+    private void ThrowIfFailed()
     {
-        ObjectDisposedException.ThrowIf(_current is null, this);
+        ObjectDisposedException.ThrowIf(_activeSegment is null, this);
         if (_failure is not null)
         {
-            throw new LogBrokenException(_failure);
+            throw new WalFailedException(_failure);
         }
     }
 
     /// <summary>The segment that is written to.</summary>
-    private sealed class Writable(IDiskFile file, SegmentHeader header, int end)
+    private sealed class SegmentWriter(IDiskFile file, SegmentHeader header, int writeOffset)
     {
         private readonly uint _seed = header.ChecksumSeed;
 
@@ -287,23 +298,23 @@ public sealed partial class WriteAheadLog : IDisposable
 
         public SegmentHeader Header { get; } = header;
 
-        public long BytesLeft => Header.SegmentBytes - End;
+        public long RemainingBytes => Header.SegmentBytes - WriteOffset;
 
-        private int End { get; set; } = end;
+        private int WriteOffset { get; set; } = writeOffset;
 
         /// <summary>Completes header and padding of a record and writes it behind the last one.</summary>
-        public void Append(ByteWriter record, ulong number, ulong mark)
+        public void Append(ByteWriter record, ulong number, ulong lastFlushedRecordNumber)
         {
             var payloadBytes = record.Length - RecordHeader.Size;
-            record.Take(RecordHeader.RecordBytesFor(payloadBytes) - record.Length).Clear();
-            var payloadChecksum = Crc32C.Of(record.Written[RecordHeader.Size..]);
-            new RecordHeader(payloadBytes, payloadChecksum, number, mark).Write(
-                record.Patch(0, RecordHeader.Size),
+            record.Reserve(RecordHeader.GetRecordBytes(payloadBytes) - record.Length).Clear();
+            var payloadChecksum = Crc32C.Compute(record.WrittenSpan[RecordHeader.Size..]);
+            new RecordHeader(payloadBytes, payloadChecksum, number, lastFlushedRecordNumber).Write(
+                record.GetWrittenSlice(0, RecordHeader.Size),
                 _seed,
-                End
+                WriteOffset
             );
-            File.Write(End, record.Written);
-            End += record.Length;
+            File.Write(WriteOffset, record.WrittenSpan);
+            WriteOffset += record.Length;
         }
     }
 }
@@ -311,10 +322,10 @@ public sealed partial class WriteAheadLog : IDisposable
 /// <summary>
 /// Where a record went: its number, consecutive from 1, and the generation of its segment, by which that is released.
 /// </summary>
-public readonly record struct WalPosition(ulong Record, ulong Generation);
+public readonly record struct WalPosition(ulong RecordNumber, ulong Generation);
 
 /// <summary>A write or flush of the log failed, and nobody knows what the disk holds: the member must stop.</summary>
-public sealed class LogBrokenException(IOException cause)
+public sealed class WalFailedException(IOException cause)
     : IOException(
         $"The log is closed after a failure of the disk: {cause.Message} Restart this member once the disk is sound.",
         cause

@@ -4,7 +4,7 @@ using Ordo.Primitives;
 namespace Ordo.Storage;
 
 /// <summary>The head of a snapshot file. Blocks of state follow, each with its checksum behind it.</summary>
-internal readonly record struct SnapshotHeader(LogIdentity Identity, SnapshotInfo Info)
+internal readonly record struct SnapshotHeader(StorageIdentity Identity, SnapshotInfo Info)
 {
     /// <summary>The encoded length, and the offset of the first block.</summary>
     public const int Size = 64;
@@ -18,7 +18,7 @@ internal readonly record struct SnapshotHeader(LogIdentity Identity, SnapshotInf
     public const int StoredBlockBytes = BlockBytes + ChecksumBytes;
 
     private const int IdentityOffset = FilePrefix.Size;
-    private const int ChecksumOffset = IdentityOffset + LogIdentity.Size;
+    private const int ChecksumOffset = IdentityOffset + StorageIdentity.Size;
     private const int IndexOffset = ChecksumOffset + ChecksumBytes;
 
     public long FileBytes => Size + Info.Length + ((Info.Length + BlockBytes - 1) / BlockBytes * ChecksumBytes);
@@ -26,14 +26,14 @@ internal readonly record struct SnapshotHeader(LogIdentity Identity, SnapshotInf
     /// <summary>
     /// What the checksum of a block starts from: to whom it belongs, which snapshot, and the number of the block.
     /// </summary>
-    public static uint BlockSeed(LogIdentity identity, ulong index, ulong term, long block)
+    public static uint ComputeBlockChecksumSeed(StorageIdentity identity, ulong index, ulong term, long block)
     {
-        Span<byte> bytes = stackalloc byte[LogIdentity.Size];
+        Span<byte> bytes = stackalloc byte[StorageIdentity.Size];
         identity.Write(bytes);
-        return Crc32C.Of((ulong)block, Crc32C.Of(term, Crc32C.Of(index, Crc32C.Of(bytes))));
+        return Crc32C.Compute((ulong)block, Crc32C.Compute(term, Crc32C.Compute(index, Crc32C.Compute(bytes))));
     }
 
-    public static long OffsetOf(long block) => Size + (block * StoredBlockBytes);
+    public static long GetBlockOffset(long block) => Size + (block * StoredBlockBytes);
 
     public void Write(Span<byte> bytes)
     {
@@ -42,7 +42,7 @@ internal readonly record struct SnapshotHeader(LogIdentity Identity, SnapshotInf
         BinaryPrimitives.WriteUInt64LittleEndian(bytes[IndexOffset..], Info.Index);
         BinaryPrimitives.WriteUInt64LittleEndian(bytes[(IndexOffset + 8)..], Info.Term);
         BinaryPrimitives.WriteInt64LittleEndian(bytes[(IndexOffset + 16)..], Info.Length);
-        BinaryPrimitives.WriteUInt32LittleEndian(bytes[ChecksumOffset..], Checksum(bytes));
+        BinaryPrimitives.WriteUInt32LittleEndian(bytes[ChecksumOffset..], ComputeChecksum(bytes));
     }
 
     /// <summary>Reads a header; false means damage.</summary>
@@ -50,9 +50,9 @@ internal readonly record struct SnapshotHeader(LogIdentity Identity, SnapshotInf
     {
         header = default;
         if (
-            !FilePrefix.Snapshot.Check(bytes, file)
+            !FilePrefix.Snapshot.IsValid(bytes, file)
             || bytes.Length < Size
-            || BinaryPrimitives.ReadUInt32LittleEndian(bytes[ChecksumOffset..]) != Checksum(bytes)
+            || BinaryPrimitives.ReadUInt32LittleEndian(bytes[ChecksumOffset..]) != ComputeChecksum(bytes)
         )
         {
             return false;
@@ -63,10 +63,10 @@ internal readonly record struct SnapshotHeader(LogIdentity Identity, SnapshotInf
             BinaryPrimitives.ReadUInt64LittleEndian(bytes[(IndexOffset + 8)..]),
             BinaryPrimitives.ReadInt64LittleEndian(bytes[(IndexOffset + 16)..])
         );
-        header = new SnapshotHeader(LogIdentity.Read(bytes[IdentityOffset..]), info);
+        header = new SnapshotHeader(StorageIdentity.Read(bytes[IdentityOffset..]), info);
         return info.Length is >= 0 and < long.MaxValue / 2 && info.FileName == file;
     }
 
-    private static uint Checksum(ReadOnlySpan<byte> bytes) =>
-        Crc32C.Of(bytes[IndexOffset..Size], Crc32C.Of(bytes[..ChecksumOffset]));
+    private static uint ComputeChecksum(ReadOnlySpan<byte> bytes) =>
+        Crc32C.Compute(bytes[IndexOffset..Size], Crc32C.Compute(bytes[..ChecksumOffset]));
 }

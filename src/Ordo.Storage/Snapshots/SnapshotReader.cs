@@ -10,11 +10,11 @@ namespace Ordo.Storage;
 public sealed class SnapshotReader : IDisposable
 {
     private readonly IDiskFile _file;
-    private readonly LogIdentity _identity;
+    private readonly StorageIdentity _identity;
     private readonly byte[] _block = new byte[SnapshotHeader.StoredBlockBytes];
-    private long _loaded = -1;
+    private long _loadedBlockIndex = -1;
 
-    internal SnapshotReader(IDiskFile file, LogIdentity identity, SnapshotInfo info)
+    internal SnapshotReader(IDiskFile file, StorageIdentity identity, SnapshotInfo info)
     {
         _file = file;
         _identity = identity;
@@ -30,44 +30,44 @@ public sealed class SnapshotReader : IDisposable
     {
         ArgumentOutOfRangeException.ThrowIfNegative(offset);
         var total = (int)Math.Clamp(Info.Length - offset, 0, buffer.Length);
-        for (var done = 0; done < total; )
+        for (var copied = 0; copied < total; )
         {
-            var (block, start) = Math.DivRem(offset + done, SnapshotHeader.BlockBytes);
-            var part = Load(block)[(int)start..];
-            part = part[..Math.Min(part.Length, total - done)];
-            part.CopyTo(buffer[done..]);
-            done += part.Length;
+            var (block, start) = Math.DivRem(offset + copied, SnapshotHeader.BlockBytes);
+            var part = LoadBlock(block)[(int)start..];
+            part = part[..Math.Min(part.Length, total - copied)];
+            part.CopyTo(buffer[copied..]);
+            copied += part.Length;
         }
 
         return total;
     }
 
     /// <summary>The next look is at the disk, and not at what the system keeps of it in memory.</summary>
-    internal void Forget() => _file.Forget(0, _file.Length);
+    internal void DropPageCache() => _file.DropPageCache(0, _file.Length);
 
     public void Dispose() => _file.Dispose();
 
-    private ReadOnlySpan<byte> Load(long block)
+    private ReadOnlySpan<byte> LoadBlock(long block)
     {
         var length = (int)Math.Min(SnapshotHeader.BlockBytes, Info.Length - (block * SnapshotHeader.BlockBytes));
-        if (_loaded == block)
+        if (_loadedBlockIndex == block)
         {
             return _block.AsSpan(0, length);
         }
 
-        _loaded = -1;
+        _loadedBlockIndex = -1;
         var stored = _block.AsSpan(0, length + SnapshotHeader.ChecksumBytes);
-        var offset = SnapshotHeader.OffsetOf(block);
-        var seed = SnapshotHeader.BlockSeed(_identity, Info.Index, Info.Term, block);
+        var offset = SnapshotHeader.GetBlockOffset(block);
+        var seed = SnapshotHeader.ComputeBlockChecksumSeed(_identity, Info.Index, Info.Term, block);
         if (
             _file.Read(offset, stored) != stored.Length
-            || BinaryPrimitives.ReadUInt32LittleEndian(stored[length..]) != Crc32C.Of(stored[..length], seed)
+            || BinaryPrimitives.ReadUInt32LittleEndian(stored[length..]) != Crc32C.Compute(stored[..length], seed)
         )
         {
-            throw new SnapshotDamagedException(Info.FileName, offset, $"block {block} does not fit its checksum");
+            throw new CorruptSnapshotException(Info.FileName, offset, $"block {block} does not fit its checksum");
         }
 
-        _loaded = block;
+        _loadedBlockIndex = block;
         return _block.AsSpan(0, length);
     }
 }

@@ -8,51 +8,51 @@ namespace Ordo.Storage;
 public sealed class SnapshotStore
 {
     private readonly IDisk _disk;
-    private readonly LogIdentity _identity;
-    private readonly int _keep;
-    private volatile SnapshotInfo? _newest;
+    private readonly StorageIdentity _identity;
+    private readonly int _retainCount;
+    private volatile SnapshotInfo? _latest;
 
-    private SnapshotStore(IDisk disk, LogIdentity identity, int keep)
+    private SnapshotStore(IDisk disk, StorageIdentity identity, int retainCount)
     {
         _disk = disk;
         _identity = identity;
-        _keep = keep;
+        _retainCount = retainCount;
     }
 
     /// <summary>The newest snapshot; null when there is none yet.</summary>
-    public SnapshotInfo? Newest => _newest;
+    public SnapshotInfo? Latest => _latest;
 
     /// <summary>Opens the snapshots of a directory and removes what an interrupted write left.</summary>
-    /// <param name="keep">
+    /// <param name="retainCount">
     /// How many stay, the newest included; 1 is enough for recovery, more only serve a look back.
     /// </param>
-    /// <exception cref="SnapshotDamagedException">
+    /// <exception cref="CorruptSnapshotException">
     /// The newest is damaged. An older one would not do: the log behind it is cut.
     /// </exception>
-    public static SnapshotStore Open(IDisk disk, LogIdentity identity, int keep = 1)
+    public static SnapshotStore Open(IDisk disk, StorageIdentity identity, int retainCount = 1)
     {
         ArgumentNullException.ThrowIfNull(disk);
-        ArgumentOutOfRangeException.ThrowIfLessThan(keep, 1);
-        var store = new SnapshotStore(disk, identity, keep);
-        var newest = disk.List().LastOrDefault(SnapshotInfo.IsName);
-        if (newest is not null)
+        ArgumentOutOfRangeException.ThrowIfLessThan(retainCount, 1);
+        var store = new SnapshotStore(disk, identity, retainCount);
+        var latest = disk.ListFiles().LastOrDefault(SnapshotInfo.IsSnapshotFileName);
+        if (latest is not null)
         {
-            store._newest = store.ReadHeader(newest);
+            store._latest = store.ReadHeader(latest);
         }
 
-        foreach (var unfinished in disk.List().Where(IsUnfinished))
+        foreach (var unfinished in disk.ListFiles().Where(IsTemporarySnapshotFile))
         {
             disk.Delete(unfinished);
         }
 
-        store.RemoveOld();
+        store.DeleteOldSnapshots();
         return store;
     }
 
     /// <summary>Starts a snapshot; the writer takes the state piece by piece.</summary>
-    public SnapshotWriter Begin(ulong index, ulong term)
+    public SnapshotWriter CreateWriter(ulong index, ulong term)
     {
-        ArgumentOutOfRangeException.ThrowIfLessThan(index, Newest?.Index ?? 0);
+        ArgumentOutOfRangeException.ThrowIfLessThan(index, Latest?.Index ?? 0);
         return new SnapshotWriter(this, _disk, _identity, index, term);
     }
 
@@ -60,21 +60,21 @@ public sealed class SnapshotStore
     public SnapshotInfo Save(ulong index, ulong term, Action<SnapshotWriter> writeState)
     {
         ArgumentNullException.ThrowIfNull(writeState);
-        using var writer = Begin(index, term);
+        using var writer = CreateWriter(index, term);
         writeState(writer);
         return writer.Commit();
     }
 
     /// <summary>Opens the newest snapshot; null when there is none yet.</summary>
-    public SnapshotReader? TryOpenNewest()
+    public SnapshotReader? TryOpenLatest()
     {
-        while (Newest is { } info)
+        while (Latest is { } info)
         {
             try
             {
                 return OpenReader(info);
             }
-            catch (FileNotFoundException) when (Newest != info)
+            catch (FileNotFoundException) when (Latest != info)
             {
                 // A newer one took its place between the two lines: open that one.
             }
@@ -84,43 +84,43 @@ public sealed class SnapshotStore
     }
 
     /// <summary>Reads the newest snapshot again, a piece with each step. It may run beside everything else.</summary>
-    /// <exception cref="SnapshotDamagedException">It is not as it was written, or cannot be read.</exception>
-    public IEnumerable<int> ReadAgain(byte[] piece)
+    /// <exception cref="CorruptSnapshotException">It is not as it was written, or cannot be read.</exception>
+    public IEnumerable<int> Scrub(byte[] buffer)
     {
-        using var reader = TryOpenNewest();
+        using var reader = TryOpenLatest();
         if (reader is null)
         {
             yield break;
         }
 
         ReadHeader(reader.Info.FileName);
-        for (var offset = 0L; offset < reader.Info.Length && Newest == reader.Info; offset += piece.Length) // One that is replaced keeps its room while it is open.
+        for (var offset = 0L; offset < reader.Info.Length && Latest == reader.Info; offset += buffer.Length) // One that is replaced keeps its room while it is open.
         {
-            yield return Read(reader, offset, piece);
+            yield return ReadOrThrowCorrupt(reader, offset, buffer);
         }
 
-        reader.Forget();
+        reader.DropPageCache();
     }
 
     /// <summary>The writer's snapshot is durable under its name.</summary>
-    internal void Adopt(SnapshotInfo info)
+    internal void OnSnapshotCommitted(SnapshotInfo info)
     {
-        _newest = info;
-        RemoveOld();
+        _latest = info;
+        DeleteOldSnapshots();
     }
 
-    private static bool IsUnfinished(string name) =>
-        TemporaryFile.Is(name) && SnapshotInfo.IsName(name[..name.LastIndexOf('.')]);
+    private static bool IsTemporarySnapshotFile(string name) =>
+        TemporaryFile.IsTemporary(name) && SnapshotInfo.IsSnapshotFileName(name[..name.LastIndexOf('.')]);
 
-    private static int Read(SnapshotReader reader, long offset, byte[] piece)
+    private static int ReadOrThrowCorrupt(SnapshotReader reader, long offset, byte[] buffer)
     {
         try
         {
-            return reader.Read(offset, piece);
+            return reader.Read(offset, buffer);
         }
         catch (IOException failure)
         {
-            throw new SnapshotDamagedException(reader.Info.FileName, offset, $"it cannot be read ({failure.Message})");
+            throw new CorruptSnapshotException(reader.Info.FileName, offset, $"it cannot be read ({failure.Message})");
         }
     }
 
@@ -133,18 +133,18 @@ public sealed class SnapshotStore
             return new SnapshotReader(file, _identity, info);
         }
 
-        var damage = new SnapshotDamagedException(
+        var exception = new CorruptSnapshotException(
             info.FileName,
             Math.Min(file.Length, expected),
             $"the file has {file.Length} bytes instead of {expected}"
         );
         file.Dispose();
-        throw damage;
+        throw exception;
     }
 
-    private void RemoveOld()
+    private void DeleteOldSnapshots()
     {
-        foreach (var old in _disk.List().Where(SnapshotInfo.IsName).SkipLast(_keep))
+        foreach (var old in _disk.ListFiles().Where(SnapshotInfo.IsSnapshotFileName).SkipLast(_retainCount))
         {
             _disk.Delete(old);
         }
@@ -157,12 +157,12 @@ public sealed class SnapshotStore
         bytes = bytes[..file.Read(0, bytes)];
         if (!SnapshotHeader.TryRead(bytes, name, out var header))
         {
-            throw new SnapshotDamagedException(name, 0, "its header is not that of this snapshot");
+            throw new CorruptSnapshotException(name, 0, "its header is not that of this snapshot");
         }
 
         if (header.Identity != _identity)
         {
-            throw new WrongIdentityException(name, header.Identity, _identity);
+            throw new IdentityMismatchException(name, header.Identity, _identity);
         }
 
         return header.Info;

@@ -14,28 +14,28 @@ public sealed class SnapshotWriter : IDisposable
     /// <summary>
     /// Blocks between two flushes, 1 MiB: behind a larger one the log's would wait, and all callers with it.
     /// </summary>
-    private const int FlushEveryBlocks = 4;
+    private const int BlocksPerFlush = 4;
 
     private readonly SnapshotStore _store;
     private readonly IDisk _disk;
-    private readonly LogIdentity _identity;
-    private readonly string _temporary;
+    private readonly StorageIdentity _identity;
+    private readonly string _temporaryFileName;
     private readonly IDiskFile _file;
     private readonly byte[] _block = new byte[SnapshotHeader.StoredBlockBytes];
-    private long _blocks;
-    private int _filled;
-    private bool _ended;
+    private long _blocksWritten;
+    private int _bufferedBytes;
+    private bool _isClosed;
 
-    internal SnapshotWriter(SnapshotStore store, IDisk disk, LogIdentity identity, ulong index, ulong term)
+    internal SnapshotWriter(SnapshotStore store, IDisk disk, StorageIdentity identity, ulong index, ulong term)
     {
         _store = store;
         _disk = disk;
         _identity = identity;
         Index = index;
         Term = term;
-        _temporary = TemporaryFile.NameFor(SnapshotInfo.NameOf(index, term));
-        disk.Delete(_temporary);
-        _file = disk.Create(_temporary);
+        _temporaryFileName = TemporaryFile.GetName(SnapshotInfo.GetFileName(index, term));
+        disk.Delete(_temporaryFileName);
+        _file = disk.Create(_temporaryFileName);
     }
 
     /// <summary>The index of the last log entry whose effect the state holds.</summary>
@@ -43,19 +43,19 @@ public sealed class SnapshotWriter : IDisposable
 
     public ulong Term { get; }
 
-    public long Length => (_blocks * SnapshotHeader.BlockBytes) + _filled;
+    public long Length => (_blocksWritten * SnapshotHeader.BlockBytes) + _bufferedBytes;
 
     /// <summary>Appends a piece of state of any length. After a failure the writer is of no more use.</summary>
     public void Write(ReadOnlySpan<byte> state)
     {
-        ObjectDisposedException.ThrowIf(_ended, this);
+        ObjectDisposedException.ThrowIf(_isClosed, this);
         while (!state.IsEmpty)
         {
-            var count = Math.Min(state.Length, SnapshotHeader.BlockBytes - _filled);
-            state[..count].CopyTo(_block.AsSpan(_filled));
+            var count = Math.Min(state.Length, SnapshotHeader.BlockBytes - _bufferedBytes);
+            state[..count].CopyTo(_block.AsSpan(_bufferedBytes));
             state = state[count..];
-            _filled += count;
-            if (_filled == SnapshotHeader.BlockBytes)
+            _bufferedBytes += count;
+            if (_bufferedBytes == SnapshotHeader.BlockBytes)
             {
                 WriteBlock();
             }
@@ -65,14 +65,14 @@ public sealed class SnapshotWriter : IDisposable
     /// <summary>Makes the snapshot durable under its name, and removes those that are not kept any more.</summary>
     public SnapshotInfo Commit()
     {
-        ObjectDisposedException.ThrowIf(_ended, this);
-        if (_store.Newest?.Index > Index)
+        ObjectDisposedException.ThrowIf(_isClosed, this);
+        if (_store.Latest?.Index > Index)
         {
             throw new InvalidOperationException($"A newer snapshot than that at {Index} is durable.");
         }
 
         var info = new SnapshotInfo(Index, Term, Length);
-        if (_filled > 0)
+        if (_bufferedBytes > 0)
         {
             WriteBlock();
         }
@@ -84,9 +84,9 @@ public sealed class SnapshotWriter : IDisposable
             _file.Write(0, header);
             _file.Flush();
             _file.Dispose();
-            _disk.Rename(_temporary, info.FileName);
+            _disk.Rename(_temporaryFileName, info.FileName);
             _disk.FlushDirectory();
-            _ended = true;
+            _isClosed = true;
         }
         catch (IOException)
         {
@@ -94,23 +94,23 @@ public sealed class SnapshotWriter : IDisposable
             throw;
         }
 
-        _store.Adopt(info);
+        _store.OnSnapshotCommitted(info);
         return info;
     }
 
     /// <summary>Gives up, unless the snapshot is committed: removes the temporary file.</summary>
     public void Dispose()
     {
-        if (_ended)
+        if (_isClosed)
         {
             return;
         }
 
-        _ended = true;
+        _isClosed = true;
         _file.Dispose();
         try
         {
-            _disk.Delete(_temporary);
+            _disk.Delete(_temporaryFileName);
         }
         catch (IOException)
         {
@@ -121,13 +121,16 @@ public sealed class SnapshotWriter : IDisposable
 
     private void WriteBlock()
     {
-        var seed = SnapshotHeader.BlockSeed(_identity, Index, Term, _blocks);
-        var checksum = Crc32C.Of(_block.AsSpan(0, _filled), seed);
-        BinaryPrimitives.WriteUInt32LittleEndian(_block.AsSpan(_filled), checksum);
+        var seed = SnapshotHeader.ComputeBlockChecksumSeed(_identity, Index, Term, _blocksWritten);
+        var checksum = Crc32C.Compute(_block.AsSpan(0, _bufferedBytes), seed);
+        BinaryPrimitives.WriteUInt32LittleEndian(_block.AsSpan(_bufferedBytes), checksum);
         try
         {
-            _file.Write(SnapshotHeader.OffsetOf(_blocks), _block.AsSpan(0, _filled + SnapshotHeader.ChecksumBytes));
-            if (_blocks % FlushEveryBlocks == FlushEveryBlocks - 1)
+            _file.Write(
+                SnapshotHeader.GetBlockOffset(_blocksWritten),
+                _block.AsSpan(0, _bufferedBytes + SnapshotHeader.ChecksumBytes)
+            );
+            if (_blocksWritten % BlocksPerFlush == BlocksPerFlush - 1)
             {
                 _file.Flush();
             }
@@ -138,7 +141,7 @@ public sealed class SnapshotWriter : IDisposable
             throw;
         }
 
-        _blocks++;
-        _filled = 0;
+        _blocksWritten++;
+        _bufferedBytes = 0;
     }
 }

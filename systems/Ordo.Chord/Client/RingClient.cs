@@ -10,7 +10,7 @@ namespace Ordo.Chord.Client;
 internal sealed class RingClient : IDisposable
 {
     private readonly PeerChannel _channel;
-    private readonly V1.Chord.ChordClient _calls;
+    private readonly V1.Chord.ChordClient _client;
 
     /// <summary>Prepares the way; nothing is sent before the first call.</summary>
     /// <param name="timeout">How long each call may take, the connection included.</param>
@@ -18,7 +18,7 @@ internal sealed class RingClient : IDisposable
     {
         Address = address;
         _channel = new PeerChannel(address, timeout);
-        _calls = new V1.Chord.ChordClient(_channel.Calls);
+        _client = new V1.Chord.ChordClient(_channel.Invoker);
     }
 
     public HostAndPort Address { get; }
@@ -26,12 +26,12 @@ internal sealed class RingClient : IDisposable
     /// <summary>The text under a key.</summary>
     /// <exception cref="RpcException">The call did not end well; NOT_FOUND when there is no text.</exception>
     public Task<GetReply> GetAsync(string key, CancellationToken cancellation) =>
-        _calls.GetAsync(new GetRequest { Key = key }, cancellationToken: cancellation).ResponseAsync;
+        _client.GetAsync(new GetRequest { Key = key }, cancellationToken: cancellation).ResponseAsync;
 
     /// <summary>Saves a text.</summary>
     /// <exception cref="RpcException">The call did not end well; so it is with all methods here.</exception>
     public Task<PutReply> PutAsync(string key, string text, bool onlyIfAbsent, CancellationToken cancellation) =>
-        _calls
+        _client
             .PutAsync(
                 new PutRequest
                 {
@@ -44,21 +44,21 @@ internal sealed class RingClient : IDisposable
             .ResponseAsync;
 
     public Task<RemoveReply> RemoveAsync(string key, CancellationToken cancellation) =>
-        _calls.RemoveAsync(new RemoveRequest { Key = key }, cancellationToken: cancellation).ResponseAsync;
+        _client.RemoveAsync(new RemoveRequest { Key = key }, cancellationToken: cancellation).ResponseAsync;
 
     public Task<LookUpReply> LookUpAsync(string key, CancellationToken cancellation) =>
-        _calls.LookUpAsync(new LookUpRequest { Key = key }, cancellationToken: cancellation).ResponseAsync;
+        _client.LookUpAsync(new LookUpRequest { Key = key }, cancellationToken: cancellation).ResponseAsync;
 
     /// <summary>A node of this address from inside; the first when no id is given.</summary>
     public Task<Description> DescribeAsync(RingId? id, CancellationToken cancellation)
     {
         var request = new DescribeRequest();
-        if (id is { } place)
+        if (id is { } nodeId)
         {
-            request.Id = RingCodec.ToWire(place);
+            request.Id = RingCodec.ToWire(nodeId);
         }
 
-        return _calls.DescribeAsync(request, cancellationToken: cancellation).ResponseAsync;
+        return _client.DescribeAsync(request, cancellationToken: cancellation).ResponseAsync;
     }
 
     public void Dispose() => _channel.Dispose();

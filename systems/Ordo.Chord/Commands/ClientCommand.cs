@@ -6,10 +6,10 @@ namespace Ordo.Chord.Commands;
 /// <summary><c>ordo chord client [ADDR]</c>: the interactive client.</summary>
 internal static class ClientCommand
 {
-    public static Verb Create()
+    public static CliCommand Create()
     {
-        var address = Arguments.OptionalAddress("What to connect to first: a registry or a node.");
-        var verb = new Verb(
+        var address = ChordArguments.CreateOptionalAddress("What to connect to first: a registry or a node.");
+        var command = new CliCommand(
             "client",
             "Reads lines and asks the registry or a node: connect <ip>:<port>, get_info, save \"<key>\" <text>, find <key>, remove <key>, quit. It talks to registries and nodes of other implementations too.",
             "ordo chord client",
@@ -19,15 +19,15 @@ internal static class ClientCommand
         {
             address,
         };
-        verb.SetAction(
-            async (parsed, _) =>
+        command.SetAction(
+            async (parseResult, _) =>
             {
-                using var stop = new StopSignals();
-                using var session = new ClientSession(StandardInput.Reader, Console.Out);
-                await session.RunAsync(parsed.GetValue(address)?.ToString(), stop.Token);
+                using var signals = new ShutdownSignals();
+                using var client = new InteractiveClient(StandardInput.Reader, Console.Out);
+                await client.RunAsync(parseResult.GetValue(address)?.ToString(), signals.Token);
                 return 0;
             }
         );
-        return verb;
+        return command;
     }
 }

@@ -10,7 +10,7 @@ namespace Ordo.Chord.Commands;
 /// <summary><c>ordo chord get|put|rm</c>: a key and its text, for scripts.</summary>
 internal static class KeyCommands
 {
-    private const string FromStandardInput = "-";
+    private const string StandardInputMarker = "-";
 
     private static readonly UTF8Encoding StrictUtf8 = new(
         encoderShouldEmitUTF8Identifier: false,
@@ -18,12 +18,12 @@ internal static class KeyCommands
     );
 
     /// <summary><c>ordo chord get KEY</c>.</summary>
-    public static Verb CreateGet()
+    public static CliCommand CreateGet()
     {
-        var key = Key();
+        var key = CreateKeyArgument();
         var node = NodeOption.Create();
-        var json = VerbOptions.Json();
-        var verb = new Verb(
+        var json = CliOptions.JsonOption();
+        var command = new CliCommand(
             "get",
             "Prints the text under a key; exit code 1 when there is none.",
             "ordo chord get Kazan",
@@ -34,56 +34,56 @@ internal static class KeyCommands
             node,
             json,
         };
-        verb.SetAction(
-            async (parsed, cancellation) =>
+        command.SetAction(
+            async (parseResult, cancellation) =>
             {
-                var name = parsed.GetRequiredValue(key);
-                var answer = await parsed.AskAsync(
+                var keyValue = parseResult.GetRequiredValue(key);
+                var response = await parseResult.CallNodeAsync(
                     node,
-                    (client, token) => GetAsync(client, name, token),
+                    (client, token) => GetAsync(client, keyValue, token),
                     cancellation
                 );
-                if (parsed.GetValue(json))
+                if (parseResult.GetValue(json))
                 {
                     Console.Out.WriteLine(
-                        JsonText.Of(
+                        JsonText.Serialize(
                             new
                             {
-                                key = name,
-                                text = answer.Text,
-                                node = answer.Owner.Address,
+                                key = keyValue,
+                                text = response.Text,
+                                node = response.Owner.Address,
                             }
                         )
                     );
                 }
                 else
                 {
-                    Console.Out.WriteLine(answer.Text);
+                    Console.Out.WriteLine(response.Text);
                 }
 
                 return 0;
             }
         );
-        return verb;
+        return command;
     }
 
     /// <summary><c>ordo chord put KEY TEXT</c>.</summary>
-    public static Verb CreatePut()
+    public static CliCommand CreatePut()
     {
-        var key = Key();
+        var key = CreateKeyArgument();
         var text = new Argument<string>("text")
         {
             Description =
-                $"The text, up to {ChordOptions.MaxTextBytes} bytes; '{FromStandardInput}' reads it from the standard input.",
+                $"The text, up to {ChordOptions.MaxTextBytes} bytes; '{StandardInputMarker}' reads it from the standard input.",
             HelpName = "TEXT",
         };
-        var absent = new Option<bool>("--if-absent")
+        var ifAbsent = new Option<bool>("--if-absent")
         {
             Description = "Leave a key alone that has a text; exit code 1 then.",
         };
         var node = NodeOption.Create();
-        var json = VerbOptions.Json();
-        var verb = new Verb(
+        var json = CliOptions.JsonOption();
+        var command = new CliCommand(
             "put",
             "Saves a text under a key, over the one that is there. It is acknowledged once every node that is to hold it has it.",
             "ordo chord put Kazan 'This is text for Kazan'",
@@ -92,66 +92,66 @@ internal static class KeyCommands
         {
             key,
             text,
-            absent,
+            ifAbsent,
             node,
             json,
         };
-        verb.SetAction(
-            async (parsed, cancellation) =>
+        command.SetAction(
+            async (parseResult, cancellation) =>
             {
-                var name = parsed.GetRequiredValue(key);
-                var given = parsed.GetRequiredValue(text);
-                var value = given == FromStandardInput ? await ReadInputAsync(cancellation) : given;
-                var answer = await parsed.AskAsync(
+                var keyValue = parseResult.GetRequiredValue(key);
+                var textArgument = parseResult.GetRequiredValue(text);
+                var value = textArgument == StandardInputMarker ? await ReadInputAsync(cancellation) : textArgument;
+                var response = await parseResult.CallNodeAsync(
                     node,
-                    (client, token) => client.PutAsync(name, value, parsed.GetValue(absent), token),
+                    (client, token) => client.PutAsync(keyValue, value, parseResult.GetValue(ifAbsent), token),
                     cancellation
                 );
-                if (!answer.Saved)
+                if (!response.Saved)
                 {
                     throw new CommandException(
-                        $"'{name}' has a text already, on {answer.Owner.Address}: nothing was changed."
+                        $"'{keyValue}' has a text already, on {response.Owner.Address}: nothing was changed."
                     );
                 }
 
-                Tell(parsed.GetValue(json), "saved", name, answer.Owner.Address);
+                PrintResult(parseResult.GetValue(json), "saved", keyValue, response.Owner.Address);
                 return 0;
             }
         );
-        return verb;
+        return command;
     }
 
     /// <summary><c>ordo chord rm KEY</c>.</summary>
-    public static Verb CreateRm()
+    public static CliCommand CreateRemove()
     {
-        var key = Key();
+        var key = CreateKeyArgument();
         var node = NodeOption.Create();
-        var json = VerbOptions.Json();
-        var verb = new Verb("rm", "Removes a key; exit code 1 when it has no text.", "ordo chord rm Kazan")
+        var json = CliOptions.JsonOption();
+        var command = new CliCommand("rm", "Removes a key; exit code 1 when it has no text.", "ordo chord rm Kazan")
         {
             key,
             node,
             json,
         };
-        verb.SetAction(
-            async (parsed, cancellation) =>
+        command.SetAction(
+            async (parseResult, cancellation) =>
             {
-                var name = parsed.GetRequiredValue(key);
-                var answer = await parsed.AskAsync(
+                var keyValue = parseResult.GetRequiredValue(key);
+                var response = await parseResult.CallNodeAsync(
                     node,
-                    (client, token) => client.RemoveAsync(name, token),
+                    (client, token) => client.RemoveAsync(keyValue, token),
                     cancellation
                 );
-                if (!answer.Removed)
+                if (!response.Removed)
                 {
-                    throw new CommandException($"there is no text under '{name}'.");
+                    throw new CommandException($"there is no text under '{keyValue}'.");
                 }
 
-                Tell(parsed.GetValue(json), "removed", name, answer.Owner.Address);
+                PrintResult(parseResult.GetValue(json), "removed", keyValue, response.Owner.Address);
                 return 0;
             }
         );
-        return verb;
+        return command;
     }
 
     private static async Task<V1.GetReply> GetAsync(RingClient client, string key, CancellationToken cancellation)
@@ -189,19 +189,19 @@ internal static class KeyCommands
         }
     }
 
-    private static Argument<string> Key() =>
+    private static Argument<string> CreateKeyArgument() =>
         new("key") { Description = "Any text, the empty one included.", HelpName = "KEY" };
 
-    private static void Tell(bool json, string what, string key, string address)
+    private static void PrintResult(bool json, string action, string key, string address)
     {
         if (json)
         {
             Console.Out.WriteLine(
-                JsonText.Of(
+                JsonText.Serialize(
                     new
                     {
                         key,
-                        done = what,
+                        done = action,
                         node = address,
                     }
                 )
@@ -209,7 +209,7 @@ internal static class KeyCommands
         }
         else
         {
-            Console.Out.WriteLine($"{what} on {address}");
+            Console.Out.WriteLine($"{action} on {address}");
         }
     }
 }

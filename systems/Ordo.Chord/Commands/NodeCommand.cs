@@ -12,26 +12,33 @@ internal static class NodeCommand
     private const int MaxReplicas = 16;
     private const int MaxVirtualNodes = 256;
 
-    public static Verb Create()
+    public static CliCommand Create()
     {
-        var addresses = Arguments.Addresses("Its own address; with a registry, the registry's address first.");
-        var join = VerbOptions.AddressOption("--join", "Join the ring of this node, without a registry.");
-        var bits = VerbOptions.Number(
+        var addresses = ChordArguments.CreateAddresses(
+            "Its own address; with a registry, the registry's address first."
+        );
+        var join = CliOptions.AddressOption("--join", "Join the ring of this node, without a registry.");
+        var bits = CliOptions.NumberOption(
             "--bits",
             "How many bits an id has, in a ring without a registry. All its nodes must have the same. Default 160.",
             1,
             RingId.Bits
         );
-        var replicas = VerbOptions.Number("--replicas", "How many nodes hold each key. Default 3.", 1, MaxReplicas);
-        var virtuals = VerbOptions.Number(
+        var replicas = CliOptions.NumberOption(
+            "--replicas",
+            "How many nodes hold each key. Default 3.",
+            1,
+            MaxReplicas
+        );
+        var virtualNodes = CliOptions.NumberOption(
             "--virtual",
             "How many places the node has, in a ring without a registry. Default 1.",
             1,
             MaxVirtualNodes
         );
-        var web = VerbOptions.Number("--web", "The port of its page, a picture of the ring.", 1, ushort.MaxValue);
-        var child = ParentPipe.CreateOption();
-        var verb = new Verb(
+        var web = CliOptions.NumberOption("--web", "The port of its page, a picture of the ring.", 1, ushort.MaxValue);
+        var childOption = ParentWatcher.CreateOption();
+        var command = new CliCommand(
             "node",
             "Runs a node. Alone it begins a ring; with a registry, or --join, it comes onto one. Ctrl-C hands its keys to the next node and ends it.",
             "ordo chord node 127.0.0.1:5000 127.0.0.1:5001",
@@ -43,89 +50,98 @@ internal static class NodeCommand
             join,
             bits,
             replicas,
-            virtuals,
+            virtualNodes,
             web,
-            child,
+            childOption,
         };
-        verb.SetAction(
-            (parsed, _) =>
+        command.SetAction(
+            (parseResult, _) =>
             {
-                var given = parsed.GetRequiredValue(addresses);
-                var registry = given.Count == 2 ? given[0] : null;
+                var addressValues = parseResult.GetRequiredValue(addresses);
+                var registry = addressValues.Count == 2 ? addressValues[0] : null;
                 if (
                     registry is not null
-                    && (parsed.GetValue(join) ?? (object?)parsed.GetValue(virtuals) ?? parsed.GetValue(bits))
+                    && (
+                        parseResult.GetValue(join)
+                        ?? (object?)parseResult.GetValue(virtualNodes)
+                        ?? parseResult.GetValue(bits)
+                    )
                         is not null
                 )
                 {
                     throw new CommandException(
                         "a registry hands out the place: --join, --bits and --virtual are for rings without one.",
-                        CommandException.Usage
+                        CommandException.UsageExitCode
                     );
                 }
 
                 return RunAsync(
-                    new NodeServerOptions(given[^1])
+                    new NodeServerOptions(addressValues[^1])
                     {
-                        Registry = registry,
-                        Join = parsed.GetValue(join),
-                        Bits = (int)(parsed.GetValue(bits) ?? RingId.Bits),
-                        Replicas = (int)(parsed.GetValue(replicas) ?? 3),
-                        VirtualNodes = (int)(parsed.GetValue(virtuals) ?? 1),
-                        WebPort = (int?)parsed.GetValue(web),
+                        RegistryAddress = registry,
+                        SeedAddress = parseResult.GetValue(join),
+                        IdBits = (int)(parseResult.GetValue(bits) ?? RingId.Bits),
+                        ReplicationFactor = (int)(parseResult.GetValue(replicas) ?? 3),
+                        VirtualNodes = (int)(parseResult.GetValue(virtualNodes) ?? 1),
+                        WebPort = (int?)parseResult.GetValue(web),
                     },
-                    parsed.GetValue(child)
+                    parseResult.GetValue(childOption)
                 );
             }
         );
-        return verb;
+        return command;
     }
 
-    private static async Task<int> RunAsync(NodeServerOptions options, bool endsWithInput)
+    private static async Task<int> RunAsync(NodeServerOptions options, bool exitOnStdinClose)
     {
         var stopped = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        var orphaned = ParentPipe.Watch(endsWithInput);
-        using var starting = CancellationTokenSource.CreateLinkedTokenSource(orphaned);
-        using var stop = new StopSignals(
+        var parentExited = ParentWatcher.Watch(exitOnStdinClose);
+        using var startupCancellation = CancellationTokenSource.CreateLinkedTokenSource(parentExited);
+        using var signals = new ShutdownSignals(
             () =>
             {
                 stopped.TrySetResult();
-                starting.Cancel();
+                startupCancellation.Cancel();
             },
-            leavesTerminalToParent: endsWithInput
+            ignoreTerminalSignals: exitOnStdinClose
         );
         try
         {
-            await using var server = await NodeServer.StartAsync(options, Console.Out, ErrorLine.Tell, starting.Token);
+            await using var server = await NodeServer.StartAsync(
+                options,
+                Console.Out,
+                StandardError.WriteLine,
+                startupCancellation.Token
+            );
             if (
-                await Task.WhenAny(stopped.Task, server.Ended).WaitAsync(orphaned) is var first
-                && first == stopped.Task
+                await Task.WhenAny(stopped.Task, server.Completion).WaitAsync(parentExited) is var completed
+                && completed == stopped.Task
             )
             {
                 await server.LeaveAsync();
             }
             else
             {
-                await first;
+                await completed;
             }
 
             return 0;
         }
-        catch (OperationCanceledException) when (starting.IsCancellationRequested)
+        catch (OperationCanceledException) when (startupCancellation.IsCancellationRequested)
         {
             return 0;
         }
-        catch (RpcException failure) when (options.Registry is { } registry)
+        catch (RpcException failure) when (options.RegistryAddress is { } registry)
         {
-            throw Explain(registry, failure);
+            throw ToCommandException(registry, failure);
         }
     }
 
-    private static CommandException Explain(HostAndPort registry, RpcException failure) =>
+    private static CommandException ToCommandException(HostAndPort registry, RpcException failure) =>
         new(
             failure.StatusCode switch
             {
-                StatusCode.Unavailable when PeerChannel.IsUnseen(failure) =>
+                StatusCode.Unavailable when PeerChannel.IsConnectFailure(failure) =>
                     $"no registry answers at {registry} ({failure.Status.Detail}): start one with 'ordo chord registry {registry} 5'.",
                 StatusCode.Unimplemented =>
                     $"{registry} is a node, not a registry: the registry's address stands first, or '--join {registry}' leads onto the ring of a node of ours.",

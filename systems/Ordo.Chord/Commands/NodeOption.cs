@@ -11,53 +11,58 @@ namespace Ordo.Chord.Commands;
 /// </summary>
 internal static class NodeOption
 {
-    private const string Variable = "ORDO_CHORD_NODE";
-    private const string Default = "127.0.0.1:7510";
+    private const string EnvironmentVariable = "ORDO_CHORD_NODE";
+    private const string DefaultAddress = "127.0.0.1:7510";
 
     /// <summary>A node tries a lookup for five seconds. The rest is for start-up on a busy machine.</summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(15);
 
     public static Option<HostAndPort?> Create() =>
-        VerbOptions.AddressOption("--node", $"Any node of the ring. [{Variable}, default: {Default}]");
+        CliOptions.AddressOption("--node", $"Any node of the ring. [{EnvironmentVariable}, default: {DefaultAddress}]");
 
-    public static HostAndPort NodeOf(this ParseResult parsed, Option<HostAndPort?> option)
+    public static HostAndPort GetNodeAddress(this ParseResult parseResult, Option<HostAndPort?> option)
     {
-        if (parsed.GetValue(option) is { } given)
+        if (parseResult.GetValue(option) is { } specified)
         {
-            return given;
+            return specified;
         }
 
-        var text = Environment.GetEnvironmentVariable(Variable) is { Length: > 0 } set ? set : Default;
+        var text = Environment.GetEnvironmentVariable(EnvironmentVariable) is { Length: > 0 } fromEnvironment
+            ? fromEnvironment
+            : DefaultAddress;
         return HostAndPort.TryParse(text, out var address)
             ? address
-            : throw new CommandException($"{Variable} must be HOST:PORT, not '{text}'.", CommandException.Usage);
+            : throw new CommandException(
+                $"{EnvironmentVariable} must be HOST:PORT, not '{text}'.",
+                CommandException.UsageExitCode
+            );
     }
 
     /// <summary>Asks the node something; what goes wrong becomes one line.</summary>
-    public static async Task<T> AskAsync<T>(
-        this ParseResult parsed,
+    public static async Task<T> CallNodeAsync<T>(
+        this ParseResult parseResult,
         Option<HostAndPort?> option,
-        Func<RingClient, CancellationToken, Task<T>> ask,
+        Func<RingClient, CancellationToken, Task<T>> call,
         CancellationToken cancellation
     )
     {
-        var address = parsed.NodeOf(option);
+        var address = parseResult.GetNodeAddress(option);
         using var client = new RingClient(address, Timeout);
         try
         {
-            return await ask(client, cancellation);
+            return await call(client, cancellation);
         }
         catch (RpcException failure)
         {
-            throw Explain(address, failure);
+            throw ToCommandException(address, failure);
         }
     }
 
     /// <summary>One line for a call that did not end well.</summary>
-    public static CommandException Explain(HostAndPort address, RpcException failure) =>
+    public static CommandException ToCommandException(HostAndPort address, RpcException failure) =>
         failure.StatusCode switch
         {
-            StatusCode.Unavailable when PeerChannel.IsUnseen(failure) => new CommandException(
+            StatusCode.Unavailable when PeerChannel.IsConnectFailure(failure) => new CommandException(
                 $"no node answers at {address}: start one with 'ordo chord up', or name another with --node."
             ),
             StatusCode.Unimplemented => new CommandException(

@@ -10,18 +10,18 @@ namespace Ordo.Chord.Commands;
 /// </summary>
 internal static class RegistryCommand
 {
-    public static Verb Create()
+    public static CliCommand Create()
     {
-        var address = Arguments.Listen("Where to listen; a port alone is one of 127.0.0.1.");
-        var bits = Arguments.Bits();
+        var address = ChordArguments.CreateListenAddress("Where to listen; a port alone is one of 127.0.0.1.");
+        var bits = ChordArguments.CreateBits();
         var data = new Option<string?>("--data")
         {
             Description =
                 "The directory of the table, which a restart goes on with. Without it, ./ordo-data/chord-registry-PORT, and a ring of which no node answers any more is begun anew.",
             HelpName = "DIR",
         };
-        var child = ParentPipe.CreateOption();
-        var verb = new Verb(
+        var childOption = ParentWatcher.CreateOption();
+        var command = new CliCommand(
             "registry",
             "Hands out the places of a ring to nodes, tells them who is there, and takes out those that died. Ctrl-C ends it; the nodes go on without it.",
             "ordo chord registry 127.0.0.1:5000 5",
@@ -32,53 +32,60 @@ internal static class RegistryCommand
             address,
             bits,
             data,
-            child,
+            childOption,
         };
-        verb.SetAction(
-            (parsed, stop) =>
+        command.SetAction(
+            (parseResult, stop) =>
                 RunAsync(
-                    OptionsOf(parsed.GetRequiredValue(address), parsed.GetRequiredValue(bits), parsed.GetValue(data)),
-                    parsed.InvocationConfiguration.Output,
-                    parsed.GetValue(child),
+                    CreateOptions(
+                        parseResult.GetRequiredValue(address),
+                        parseResult.GetRequiredValue(bits),
+                        parseResult.GetValue(data)
+                    ),
+                    parseResult.InvocationConfiguration.Output,
+                    parseResult.GetValue(childOption),
                     stop
                 )
         );
-        return verb;
+        return command;
     }
 
-    private static RegistryOptions OptionsOf(HostAndPort address, int bits, string? data) =>
+    private static RegistryOptions CreateOptions(HostAndPort address, int bits, string? data) =>
         new(address, bits, data ?? Path.Combine("ordo-data", $"chord-registry-{address.Port}"))
         {
-            ForgetsDeadRing = data is null,
+            ResetIfAllNodesDead = data is null,
         };
 
     /// <summary>Runs until a signal, until the token fires, or until nobody is left who wants it.</summary>
     private static async Task<int> RunAsync(
         RegistryOptions options,
         TextWriter output,
-        bool endsWithInput,
+        bool exitOnStdinClose,
         CancellationToken stop
     )
     {
         var stopped = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        using var signals = new StopSignals(() => stopped.TrySetResult(), leavesTerminalToParent: endsWithInput);
-        using var told = CancellationTokenSource.CreateLinkedTokenSource(stop, ParentPipe.Watch(endsWithInput));
-        await using var ending = told.Token.Register(() => stopped.TrySetResult());
+        using var signals = new ShutdownSignals(() => stopped.TrySetResult(), ignoreTerminalSignals: exitOnStdinClose);
+        using var linkedStop = CancellationTokenSource.CreateLinkedTokenSource(
+            stop,
+            ParentWatcher.Watch(exitOnStdinClose)
+        );
+        await using var stopRegistration = linkedStop.Token.Register(() => stopped.TrySetResult());
         await using var printer = new LinePrinter(output);
-        await using var server = await RegistryServer.StartAsync(options, printer.Print, ErrorLine.Tell);
-        var listens =
-            $"the registry of {1L << options.Bits} places listens on {options.Address}; its table is in '{options.Data}'.";
-        if (endsWithInput)
+        await using var server = await RegistryServer.StartAsync(options, printer.Print, StandardError.WriteLine);
+        var listeningMessage =
+            $"the registry of {1L << options.Bits} places listens on {options.Address}; its table is in '{options.DataDirectory}'.";
+        if (exitOnStdinClose)
         {
-            printer.Print(listens); // Whoever started it waits for that.
+            printer.Print(listeningMessage); // Whoever started it waits for that.
         }
         else
         {
-            ErrorLine.Tell(listens);
+            StandardError.WriteLine(listeningMessage);
         }
 
-        await await Task.WhenAny(stopped.Task, server.Ended);
-        printer.Print(ClassicTexts.ShuttingDown);
+        await await Task.WhenAny(stopped.Task, server.Completion);
+        printer.Print(ClassicMessages.ShuttingDown);
         return 0;
     }
 }

@@ -9,11 +9,11 @@ namespace Ordo.Chord.Commands;
 /// <summary><c>ordo chord ring</c>: the ring as one node sees it.</summary>
 internal static class RingCommand
 {
-    public static Verb Create()
+    public static CliCommand Create()
     {
         var node = NodeOption.Create();
-        var json = VerbOptions.Json();
-        var verb = new Verb(
+        var json = CliOptions.JsonOption();
+        var command = new CliCommand(
             "ring",
             "Shows the ring: its nodes, their places, and how many keys each has.",
             "ordo chord ring",
@@ -23,42 +23,42 @@ internal static class RingCommand
             node,
             json,
         };
-        verb.SetAction(
-            async (parsed, cancellation) =>
+        command.SetAction(
+            async (parseResult, cancellation) =>
             {
-                var address = parsed.NodeOf(node);
-                using var walk = new RingWalk(address);
+                var address = parseResult.GetNodeAddress(node);
+                using var crawler = new RingCrawler(address);
                 try
                 {
-                    var ring = await walk.WalkAsync(cancellation);
-                    if (parsed.GetValue(json))
+                    var ring = await crawler.CrawlAsync(cancellation);
+                    if (parseResult.GetValue(json))
                     {
-                        Console.Out.WriteLine(JsonText.Of(ring));
+                        Console.Out.WriteLine(JsonText.Serialize(ring));
                     }
                     else
                     {
-                        Show(ring);
+                        PrintRing(ring);
                     }
 
                     return 0;
                 }
                 catch (RpcException failure)
                 {
-                    throw NodeOption.Explain(address, failure);
+                    throw NodeOption.ToCommandException(address, failure);
                 }
             }
         );
-        return verb;
+        return command;
     }
 
-    private static void Show(RingPicture ring)
+    private static void PrintRing(RingInfo ring)
     {
         var table = new TextTable("node", "address", "keys", "copies", "state");
         foreach (var node in ring.Nodes)
         {
-            table.Add(
+            table.AddRow(
                 node.Label,
-                PlainLine.Of(node.Address),
+                LineSanitizer.Sanitize(node.Address),
                 $"{node.Keys}",
                 $"{node.Copies}",
                 node.Id == ring.Self ? "asked" : node.State
@@ -66,9 +66,9 @@ internal static class RingCommand
         }
 
         table.Write();
-        if (ring.Problem is { } problem)
+        if (ring.Problem is { } error)
         {
-            ErrorLine.Tell(PlainLine.Of(problem));
+            StandardError.WriteLine(LineSanitizer.Sanitize(error));
         }
     }
 }

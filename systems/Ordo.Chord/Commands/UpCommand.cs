@@ -15,29 +15,29 @@ internal static class UpCommand
     private const int DefaultNodes = 6;
     private const int DefaultBasePort = 7500;
     private const int PortsPerNode = 10;
-    private const string Address = "127.0.0.1";
+    private const string LoopbackHost = "127.0.0.1";
 
     private static readonly TimeSpan FirstCallTimeout = TimeSpan.FromSeconds(20);
 
-    public static Verb Create()
+    public static CliCommand Create()
     {
-        var nodes = VerbOptions.Number("--nodes", $"How many nodes. Default {DefaultNodes}.", 1, MaxNodes);
-        var basePort = VerbOptions.Number(
+        var nodes = CliOptions.NumberOption("--nodes", $"How many nodes. Default {DefaultNodes}.", 1, MaxNodes);
+        var basePort = CliOptions.NumberOption(
             "--base-port",
             $"Node i has the ports base + 10·i, and one more for its page. Default {DefaultBasePort}.",
             1,
             ushort.MaxValue - (PortsPerNode * (MaxNodes + 1))
         );
-        var registry = VerbOptions.Number(
+        var registry = CliOptions.NumberOption(
             "--registry",
             "Begin with a registry of a ring of 2^M places, on the base port, which hands out the places.",
             1,
-            RingSpace.MaxClassicBits
+            IdSpace.MaxClassicBits
         );
-        var replicas = VerbOptions.Number("--replicas", "How many nodes hold each key. Default 3.", 1, 16);
-        var json = VerbOptions.Json();
-        var child = ParentPipe.CreateOption();
-        var verb = new Verb(
+        var replicas = CliOptions.NumberOption("--replicas", "How many nodes hold each key. Default 3.", 1, 16);
+        var json = CliOptions.JsonOption();
+        var childOption = ParentWatcher.CreateOption();
+        var command = new CliCommand(
             "up",
             "Starts a whole ring on this machine: each node is a process of its own and has a page. Ctrl-C ends them all; what they hold is in memory and gone then.",
             "ordo chord up",
@@ -49,47 +49,47 @@ internal static class UpCommand
             registry,
             replicas,
             json,
-            child,
+            childOption,
         };
-        verb.SetAction(
-            (parsed, _) =>
+        command.SetAction(
+            (parseResult, _) =>
                 RunAsync(
-                    new Plan(
-                        (int)(parsed.GetValue(nodes) ?? DefaultNodes),
-                        (int)(parsed.GetValue(basePort) ?? DefaultBasePort),
-                        (int?)parsed.GetValue(registry),
-                        (int)(parsed.GetValue(replicas) ?? 3)
+                    new LaunchPlan(
+                        (int)(parseResult.GetValue(nodes) ?? DefaultNodes),
+                        (int)(parseResult.GetValue(basePort) ?? DefaultBasePort),
+                        (int?)parseResult.GetValue(registry),
+                        (int)(parseResult.GetValue(replicas) ?? 3)
                     ),
-                    parsed.GetValue(json),
-                    parsed.GetValue(child)
+                    parseResult.GetValue(json),
+                    parseResult.GetValue(childOption)
                 )
         );
-        return verb;
+        return command;
     }
 
-    private static async Task<int> RunAsync(Plan plan, bool json, bool endsWithInput)
+    private static async Task<int> RunAsync(LaunchPlan plan, bool json, bool exitOnStdinClose)
     {
-        if (plan.RegistryBits is { } bits && plan.Nodes > 1L << bits)
+        if (plan.RegistryBits is { } bits && plan.NodeCount > 1L << bits)
         {
             throw new CommandException(
-                $"{plan.Nodes} nodes need more than the {1L << bits} places of --registry {bits}.",
-                CommandException.Usage
+                $"{plan.NodeCount} nodes need more than the {1L << bits} places of --registry {bits}.",
+                CommandException.UsageExitCode
             );
         }
 
-        using var signals = new StopSignals(leavesTerminalToParent: endsWithInput);
+        using var signals = new ShutdownSignals(ignoreTerminalSignals: exitOnStdinClose);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(
             signals.Token,
-            ParentPipe.Watch(endsWithInput)
+            ParentWatcher.Watch(exitOnStdinClose)
         );
         var children = new List<ChildProcess>();
         try
         {
             await StartAsync(plan, children, stop.Token);
-            Tell(plan, children, json);
+            PrintSummary(plan, children, json);
             for (var i = 0; i < children.Count; i++)
             {
-                _ = TellEndAsync(plan, children, i, stop.Token);
+                _ = ReportExitAsync(plan, children, i, stop.Token);
             }
 
             await Task.Delay(Timeout.InfiniteTimeSpan, stop.Token);
@@ -100,7 +100,7 @@ internal static class UpCommand
         {
             return 0;
         }
-        catch (ChildFailedException failure) when (failure.End.HasToldWhy)
+        catch (ChildFailedException failure) when (failure.Exit.HasReportedError)
         {
             return failure.ExitCode;
         }
@@ -112,39 +112,39 @@ internal static class UpCommand
     }
 
     /// <summary>Starts one after the other: each finds the ring whole that it comes onto.</summary>
-    private static async Task StartAsync(Plan plan, List<ChildProcess> children, CancellationToken stop)
+    private static async Task StartAsync(LaunchPlan plan, List<ChildProcess> children, CancellationToken stop)
     {
         using var progress = new ProgressLine();
         if (plan.RegistryBits is { } bits)
         {
             children.Add(
                 ChildProcess.Start([
-                    SystemVerb.Name,
+                    SystemCommand.Name,
                     "registry",
-                    plan.AddressOf(0),
+                    plan.GetAddress(0),
                     bits.ToString(CultureInfo.InvariantCulture),
                 ])
             );
-            await children[^1].FirstLine.WaitAsync(stop);
-            await CallAsync(plan.AddressOf(0), stop);
+            await children[^1].FirstOutputLine.WaitAsync(stop);
+            await WarmUpRegistryAsync(plan.GetAddress(0), stop);
         }
 
-        for (var i = 1; i <= plan.Nodes; i++)
+        for (var i = 1; i <= plan.NodeCount; i++)
         {
-            progress.Show($"starting node {i} of {plan.Nodes}");
-            children.Add(ChildProcess.Start(plan.WordsOf(i, i == 1 ? null : 1)));
-            await children[^1].FirstLine.WaitAsync(stop);
+            progress.Show($"starting node {i} of {plan.NodeCount}");
+            children.Add(ChildProcess.Start(plan.GetNodeArguments(i, i == 1 ? null : 1)));
+            await children[^1].FirstOutputLine.WaitAsync(stop);
         }
     }
 
     /// <summary>Makes a registry's first call, which takes longer than all others: nodes have less patience.</summary>
-    private static async Task CallAsync(string registry, CancellationToken stop)
+    private static async Task WarmUpRegistryAsync(string registry, CancellationToken stop)
     {
         _ = HostAndPort.TryParse(registry, out var address);
-        using var peer = new ClassicPeer(address!, FirstCallTimeout);
+        using var peer = new ClassicClient(address!, FirstCallTimeout);
         try
         {
-            await peer.ConnectionTypeAsync(stop);
+            await peer.GetConnectionTypeAsync(stop);
         }
         catch (RpcException failure)
         {
@@ -154,22 +154,22 @@ internal static class UpCommand
         }
     }
 
-    private static void Tell(Plan plan, List<ChildProcess> children, bool json)
+    private static void PrintSummary(LaunchPlan plan, List<ChildProcess> children, bool json)
     {
         var nodes = children.Skip(plan.RegistryBits is null ? 0 : 1).ToList();
         if (json)
         {
             Console.Out.WriteLine(
-                JsonText.Of(
+                JsonText.Serialize(
                     new
                     {
-                        registry = plan.RegistryBits is null ? null : plan.AddressOf(0),
+                        registry = plan.RegistryBits is null ? null : plan.GetAddress(0),
                         nodes = nodes.Select(
                             (child, i) =>
                                 new
                                 {
-                                    address = plan.AddressOf(i + 1),
-                                    page = plan.PageOf(i + 1),
+                                    address = plan.GetAddress(i + 1),
+                                    page = plan.GetWebUrl(i + 1),
                                     processId = child.Id,
                                 }
                         ),
@@ -182,68 +182,75 @@ internal static class UpCommand
         var table = new TextTable("node", "address", "page", "process");
         for (var i = 1; i <= nodes.Count; i++)
         {
-            table.Add($"{i}", plan.AddressOf(i), plan.PageOf(i), $"{nodes[i - 1].Id}");
+            table.AddRow($"{i}", plan.GetAddress(i), plan.GetWebUrl(i), $"{nodes[i - 1].Id}");
         }
 
         table.Write();
-        var program = ProgramName.Typed;
-        var asks = plan.BasePort == DefaultBasePort ? "" : $" --node {plan.AddressOf(1)}";
+        var program = ProgramName.AsInvoked;
+        var nodeArgument = plan.BasePort == DefaultBasePort ? "" : $" --node {plan.GetAddress(1)}";
         Console.Out.WriteLine();
-        Console.Out.WriteLine($"{program} chord put Kazan 'This is text for Kazan'{asks}");
-        Console.Out.WriteLine($"{program} chord ring{asks}");
-        Console.Out.WriteLine($"kill -9 {nodes[^1].Id}    # and look at {plan.PageOf(1)}");
+        Console.Out.WriteLine($"{program} chord put Kazan 'This is text for Kazan'{nodeArgument}");
+        Console.Out.WriteLine($"{program} chord ring{nodeArgument}");
+        Console.Out.WriteLine($"kill -9 {nodes[^1].Id}    # and look at {plan.GetWebUrl(1)}");
     }
 
     /// <summary>
     /// Tells how to start a process again; a node comes onto the ring that is left, by one that lives.
     /// </summary>
-    private static async Task TellEndAsync(Plan plan, List<ChildProcess> children, int i, CancellationToken stop)
+    private static async Task ReportExitAsync(
+        LaunchPlan plan,
+        List<ChildProcess> children,
+        int i,
+        CancellationToken stop
+    )
     {
         var child = children[i];
-        var how = await child.Ended;
+        var exit = await child.Exited;
         if (stop.IsCancellationRequested)
         {
             return;
         }
 
-        var words = child.Words;
+        var arguments = child.Arguments;
         if (plan.RegistryBits is null)
         {
-            var living = children.FindIndex(other => !other.Ended.IsCompleted);
-            words = plan.WordsOf(i + 1, living < 0 ? null : living + 1);
+            var runningIndex = children.FindIndex(other => !other.Exited.IsCompleted);
+            arguments = plan.GetNodeArguments(i + 1, runningIndex < 0 ? null : runningIndex + 1);
         }
 
-        ErrorLine.Tell($"process {child.Id} ended ({how}); this starts it again: {ChildProcess.LineOf(words)}");
+        StandardError.WriteLine(
+            $"process {child.Id} ended ({exit}); this starts it again: {ChildProcess.FormatOrdoCommandLine(arguments)}"
+        );
     }
 
     /// <summary>Which processes with which ports.</summary>
-    private sealed record Plan(int Nodes, int BasePort, int? RegistryBits, int Replicas)
+    private sealed record LaunchPlan(int NodeCount, int BasePort, int? RegistryBits, int Replicas)
     {
-        public string AddressOf(int node) =>
-            string.Create(CultureInfo.InvariantCulture, $"{Address}:{BasePort + (PortsPerNode * node)}");
+        public string GetAddress(int node) =>
+            string.Create(CultureInfo.InvariantCulture, $"{LoopbackHost}:{BasePort + (PortsPerNode * node)}");
 
-        public string PageOf(int node) =>
-            string.Create(CultureInfo.InvariantCulture, $"http://{Address}:{PagePortOf(node)}/");
+        public string GetWebUrl(int node) =>
+            string.Create(CultureInfo.InvariantCulture, $"http://{LoopbackHost}:{GetWebPort(node)}/");
 
         /// <summary>What starts a node; it comes onto the ring by another one, or begins it.</summary>
-        public IReadOnlyList<string> WordsOf(int node, int? by)
+        public IReadOnlyList<string> GetNodeArguments(int node, int? seedNode)
         {
-            string[] ring =
-                RegistryBits is not null ? [AddressOf(0), AddressOf(node)]
-                : by is { } other ? [AddressOf(node), "--join", AddressOf(other)]
-                : [AddressOf(node)];
+            string[] ringArguments =
+                RegistryBits is not null ? [GetAddress(0), GetAddress(node)]
+                : seedNode is { } other ? [GetAddress(node), "--join", GetAddress(other)]
+                : [GetAddress(node)];
             return
             [
-                SystemVerb.Name,
+                SystemCommand.Name,
                 "node",
-                .. ring,
+                .. ringArguments,
                 "--web",
-                PagePortOf(node).ToString(CultureInfo.InvariantCulture),
+                GetWebPort(node).ToString(CultureInfo.InvariantCulture),
                 "--replicas",
                 Replicas.ToString(CultureInfo.InvariantCulture),
             ];
         }
 
-        private int PagePortOf(int node) => BasePort + (PortsPerNode * node) + 1;
+        private int GetWebPort(int node) => BasePort + (PortsPerNode * node) + 1;
     }
 }

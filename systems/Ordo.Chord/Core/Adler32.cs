@@ -8,16 +8,16 @@ internal static class Adler32
     private const uint Modulus = 65521;
 
     /// <summary>The checksum, 32 bits; 1 for no bytes at all.</summary>
-    public static uint Of(ReadOnlySpan<byte> bytes)
+    public static uint Compute(ReadOnlySpan<byte> bytes)
     {
         uint sum = 1;
-        uint sums = 0;
+        uint sumOfSums = 0;
         foreach (var value in bytes)
         {
             sum = (sum + value) % Modulus;
-            sums = (sums + sum) % Modulus;
+            sumOfSums = (sumOfSums + sum) % Modulus;
         }
 
-        return (sums << 16) | sum;
+        return (sumOfSums << 16) | sum;
     }
 }

@@ -17,56 +17,56 @@ internal sealed class ChordNode
     /// <summary>How many stabilization rounds pass between two searches for lost parts of the ring.</summary>
     private const int RoundsPerMerge = 8;
 
-    private readonly NodeContext _node;
-    private readonly Questions _questions;
+    private readonly NodeContext _context;
+    private readonly RequestTracker _requests;
     private readonly RoutingTable _table;
     private readonly KeyRange _range;
     private readonly KeyStore _store;
     private readonly Membership _membership;
     private readonly ChordProtocol _protocol;
-    private readonly Replication _replication;
-    private readonly OwnedKeys _owned;
-    private readonly OperationDesk _desk;
-    private readonly Departure _departure;
-    private Instant _nextStabilize = Instant.Forever;
-    private Instant _nextFinger = Instant.Forever;
-    private Instant _nextSync = Instant.Forever;
-    private Instant _joinAgain = Instant.Forever;
-    private NodeRef? _through;
-    private Instant _lastCall = Instant.Forever;
-    private Instant _deafUntil = Instant.Never;
-    private int _seenRange;
-    private int _seenNeighbours;
-    private int _rounds;
+    private readonly Replicator _replicator;
+    private readonly OperationExecutor _executor;
+    private readonly OperationRouter _router;
+    private readonly LeaveProtocol _departure;
+    private Instant _nextStabilize = Instant.DistantFuture;
+    private Instant _nextFixFingers = Instant.DistantFuture;
+    private Instant _nextSync = Instant.DistantFuture;
+    private Instant _joinRetryAt = Instant.DistantFuture;
+    private NodeRef? _seed;
+    private Instant _lastInputAt = Instant.DistantFuture;
+    private Instant _ignoreOperationsUntil = Instant.DistantPast;
+    private int _lastRangeVersion;
+    private int _lastMembershipVersion;
+    private int _stabilizeRounds;
 
     public ChordNode(ChordOptions options, NodeRef self, SeededRandom random)
     {
-        _node = new NodeContext(options, self, random);
-        _questions = new Questions(_node);
+        _context = new NodeContext(options, self, random);
+        _requests = new RequestTracker(_context);
         _table = new RoutingTable(options, self);
-        _range = new KeyRange(_node);
+        _range = new KeyRange(_context);
         _store = new KeyStore(options.TombstoneRetention);
-        _membership = new Membership(_node, _table, _range);
-        _protocol = new ChordProtocol(_node, _questions, _table, _membership, _range, _store);
-        _protocol.OnJoinFailed = JoinFailed;
-        _replication = new Replication(_node, _questions, _table, _membership, _protocol, _range, _store);
-        _owned = new OwnedKeys(_node, _questions, _membership, _replication, _range, _store);
-        _desk = new OperationDesk(_node, _table, _membership, _protocol, _range, _owned);
-        _departure = new Departure(_node, _questions, _table, _membership, _protocol, _range, _store);
-        _owned.OnMoved = _desk.Route;
-        _owned.OnOutcome = _desk.Tell;
-        _questions.OnSilence = _membership.OnUnresponsive;
-        _questions.OnOutside = _membership.OnNotOnRing;
+        _membership = new Membership(_context, _table, _range);
+        _protocol = new ChordProtocol(_context, _requests, _table, _membership, _range, _store);
+        _protocol.OnJoinFailed = OnJoinFailed;
+        _replicator = new Replicator(_context, _requests, _table, _membership, _protocol, _range, _store);
+        _executor = new OperationExecutor(_context, _requests, _membership, _replicator, _range, _store);
+        _router = new OperationRouter(_context, _table, _membership, _protocol, _range, _executor);
+        _departure = new LeaveProtocol(_context, _requests, _table, _membership, _protocol, _range, _store);
+        _executor.OnReroute = _router.Route;
+        _executor.OnOutcome = _router.SendOutcome;
+        _requests.OnUnresponsive = _membership.OnUnresponsive;
+        _requests.OnNotOnRing = _membership.OnNotOnRing;
     }
 
-    public NodeRef Self => _node.Self;
+    public NodeRef Self => _context.Self;
 
-    public ChordOptions Options => _node.Options;
+    public ChordOptions Options => _context.Options;
 
     /// <summary>The messages to send and the operations that have ended.</summary>
-    public Outbox Outbox => _node.Outbox;
+    public Outbox Outbox => _context.Outbox;
 
-    public Standing Standing => _membership.Standing;
+    public NodeState State => _membership.State;
 
     public RoutingTable Table => _table;
 
@@ -75,19 +75,19 @@ internal sealed class ChordNode
     public KeyStore Store => _store;
 
     /// <summary>Why the last attempt to join failed, or null if none has.</summary>
-    public string? JoinProblem { get; private set; }
+    public string? JoinError { get; private set; }
 
     /// <summary>Why this node left without handing its keys over, or null if it did not.</summary>
-    public string? LeaveProblem => _departure.Problem;
+    public string? LeaveError => _departure.Error;
 
     /// <summary>When <see cref="Tick"/> must be called next.</summary>
     public Instant NextTick
     {
         get
         {
-            var periodic = Instant.Min(_nextStabilize, Instant.Min(_nextFinger, _nextSync));
-            var membership = Instant.Min(_joinAgain, _departure.NextDue);
-            var timeouts = Instant.Min(_questions.NextDue, _desk.NextDue);
+            var periodic = Instant.Min(_nextStabilize, Instant.Min(_nextFixFingers, _nextSync));
+            var membership = Instant.Min(_joinRetryAt, _departure.NextDeadline);
+            var timeouts = Instant.Min(_requests.NextDeadline, _router.NextDeadline);
             return Instant.Min(periodic, Instant.Min(membership, timeouts));
         }
     }
@@ -95,311 +95,313 @@ internal sealed class ChordNode
     /// <summary>Starts a new ring that consists of this node.</summary>
     public void Create(Instant now)
     {
-        _node.Now = now;
+        _context.Now = now;
         _membership.Create();
-        Begin();
-        Settle();
+        StartTimers();
+        EndStep();
     }
 
     /// <summary>Takes a position in a precomputed ring. Experiments use this to avoid thousands of joins.</summary>
     /// <param name="predecessor">The predecessor, or null if this node is alone.</param>
-    public void Place(
+    public void InitializeRoutingTable(
         Instant now,
         NodeRef? predecessor,
         IReadOnlyList<NodeRef> successors,
         IReadOnlyList<NodeRef> fingers
     )
     {
-        _node.Now = now;
-        _membership.Place(predecessor, successors, fingers);
-        Begin();
-        Settle();
+        _context.Now = now;
+        _membership.InitializeRoutingTable(predecessor, successors, fingers);
+        StartTimers();
+        EndStep();
     }
 
     /// <summary>Joins the ring that another node belongs to, and retries until that succeeds.</summary>
-    public void Join(Instant now, NodeRef through)
+    public void Join(Instant now, NodeRef seed)
     {
-        _node.Now = now;
-        _through = through;
-        _protocol.Join(through);
-        Settle();
+        _context.Now = now;
+        _seed = seed;
+        _protocol.Join(seed);
+        EndStep();
     }
 
     /// <summary>Applies the registry's table. The first call makes this node a member of the ring.</summary>
     /// <param name="predecessor">The predecessor, or null if this node is alone.</param>
-    /// <param name="all">All other nodes, in any order.</param>
-    /// <param name="classic">The addresses that speak only the classic protocol.</param>
-    /// <param name="silent">Further registered nodes that have never responded.</param>
-    public void Install(
+    /// <param name="others">All other nodes, in any order.</param>
+    /// <param name="classicAddresses">The addresses that speak only the classic protocol.</param>
+    /// <param name="unreachable">Further registered nodes that have never responded.</param>
+    public void ApplyRegistryTable(
         Instant now,
         NodeRef? predecessor,
-        IReadOnlyList<NodeRef> all,
-        IReadOnlySet<string> classic,
-        IReadOnlyCollection<NodeRef> silent
+        IReadOnlyList<NodeRef> others,
+        IReadOnlySet<string> classicAddresses,
+        IReadOnlyCollection<NodeRef> unreachable
     )
     {
-        _node.Now = now;
-        _membership.Classic.Clear();
-        _membership.Classic.UnionWith(classic);
-        var isFirst = _membership.Standing == Standing.Outside;
+        _context.Now = now;
+        _membership.ClassicAddresses.Clear();
+        _membership.ClassicAddresses.UnionWith(classicAddresses);
+        var isFirst = _membership.State == NodeState.NotJoined;
         if (isFirst)
         {
             // Counting this as a message keeps the node from taking over the ring before the others can respond.
-            _membership.Standing = Standing.Member;
+            _membership.State = NodeState.Member;
             _membership.OnMessageReceived();
-            Begin();
+            StartTimers();
         }
 
         var hadNoSuccessor = _table.Successors.Count == 0;
-        _membership.Install(predecessor, all, silent);
+        _membership.ApplyRegistryTable(predecessor, others, unreachable);
         if (hadNoSuccessor)
         {
             _protocol.Notify();
         }
 
-        Settle();
+        EndStep();
     }
 
     /// <summary>Stores entries that a classic node handed over.</summary>
-    public void Take(Instant now, IReadOnlyList<Entry> entries)
+    public void ImportEntries(Instant now, IReadOnlyList<StoreEntry> entries)
     {
-        _node.Now = now;
+        _context.Now = now;
         foreach (var entry in entries)
         {
             _store.Merge(entry, now);
         }
 
-        Settle();
+        EndStep();
     }
 
     /// <summary>Deletes an entry that was handed over to a classic node.</summary>
-    public void Drop(Entry entry) => _store.Drop(entry);
+    public void DeleteEntry(StoreEntry entry) => _store.Delete(entry);
 
     /// <summary>Starts a client's operation.</summary>
     /// <returns>The number that its outcome will have in the outbox.</returns>
     public ulong Submit(Instant now, OperationKind kind, string key, string? text = null)
     {
-        _node.Now = now;
-        var number = _desk.Submit(kind, key, text);
-        Settle();
-        return number;
+        _context.Now = now;
+        var requestId = _router.Submit(kind, key, text);
+        EndStep();
+        return requestId;
     }
 
     /// <summary>Finds the owner of an ID with an iterative lookup, and reports the path.</summary>
-    public void FindSuccessor(Instant now, RingId id, Action<LookupResult> then)
+    public void FindSuccessor(Instant now, RingId id, Action<LookupResult> callback)
     {
-        _node.Now = now;
-        _protocol.FindSuccessor(id, then);
-        Settle();
+        _context.Now = now;
+        _protocol.FindSuccessor(id, callback);
+        EndStep();
     }
 
     /// <summary>
-    /// Starts to leave the ring. Once the node is <see cref="Standing.Gone"/>, <see cref="LeaveProblem"/> reports
+    /// Starts to leave the ring. Once the node is <see cref="NodeState.Left"/>, <see cref="LeaveError"/> reports
     /// whether its keys were handed over.
     /// </summary>
     public void Leave(Instant now)
     {
-        _node.Now = now;
+        _context.Now = now;
         _departure.Leave();
-        Settle();
+        EndStep();
     }
 
     /// <summary>Reports that the connection to an address broke or was refused.</summary>
-    public void Lose(Instant now, string address)
+    public void OnConnectionLost(Instant now, string address)
     {
-        _node.Now = now;
-        _questions.Lose(address);
+        _context.Now = now;
+        _requests.OnConnectionLost(address);
         if (_membership.OnConnectionLost(address))
         {
             _protocol.Stabilize();
         }
 
-        Settle();
+        EndStep();
     }
 
     public void Tick(Instant now)
     {
-        Wake(now);
-        _questions.Tick();
-        _desk.Tick();
-        _desk.TryParked();
-        _owned.Tick();
-        if (_joinAgain <= now)
+        AdvanceTime(now);
+        _requests.Tick();
+        _router.Tick();
+        _router.RetryDeferred();
+        _executor.Tick();
+        if (_joinRetryAt <= now)
         {
-            _joinAgain = Instant.Forever;
-            if (_membership.Standing == Standing.Joining)
+            _joinRetryAt = Instant.DistantFuture;
+            if (_membership.State == NodeState.Joining)
             {
-                _protocol.Join(_through!);
+                _protocol.Join(_seed!);
             }
         }
 
         if (_nextStabilize <= now)
         {
-            _nextStabilize = now + Around(Options.StabilizeInterval);
-            _membership.CountRound();
+            _nextStabilize = now + AddJitter(Options.StabilizeInterval);
+            _membership.OnStabilizeRound();
             _protocol.CheckPredecessor();
             _protocol.Stabilize();
-            if (++_rounds % RoundsPerMerge == 0)
+            if (++_stabilizeRounds % RoundsPerMerge == 0)
             {
                 _protocol.MergeRings();
             }
         }
 
-        if (_nextFinger <= now)
+        if (_nextFixFingers <= now)
         {
-            _nextFinger = now + Around(Options.FingerInterval);
+            _nextFixFingers = now + AddJitter(Options.FixFingersInterval);
             _protocol.FixFingers();
         }
 
         if (_nextSync <= now)
         {
-            _nextSync = now + Around(Options.SyncInterval);
+            _nextSync = now + AddJitter(Options.SyncInterval);
             if (_membership.IsOnRing && !_membership.IsHandingOver)
             {
-                _replication.Compare();
-                _replication.MoveStrays();
+                _replicator.SyncRange();
+                _replicator.MoveStrays();
             }
         }
 
-        Settle();
+        EndStep();
     }
 
     public void Receive(Instant now, NodeRef from, RingMessage message)
     {
-        Wake(now);
+        AdvanceTime(now);
         _membership.OnMessageReceived();
         switch (message)
         {
-            case Reply reply:
-                _questions.Answer(from, reply);
+            case RingResponse response:
+                _requests.HandleResponse(from, response);
                 break;
-            case Outcome outcome:
-                _desk.End(outcome);
+            case OperationOutcome outcome:
+                _router.Complete(outcome);
                 break;
-            case Question question when !_membership.IsOnRing:
-                _node.Send(from, new NotOnRing(question.Number));
+            case RingRequest request when !_membership.IsOnRing:
+                _context.Send(from, new NotOnRingResponse(request.RequestId));
                 break;
-            case Question question:
-                Answer(from, question);
+            case RingRequest request:
+                HandleRequest(from, request);
                 break;
-            case Operation operation when _membership.IsOnRing && now > _deafUntil:
-                _desk.Route(operation);
+            case Operation operation when _membership.IsOnRing && now > _ignoreOperationsUntil:
+                _router.Route(operation);
                 break;
-            case LookBehind when _membership.IsOnRing && !Options.TableIsGiven:
+            case SuccessorChangedMessage when _membership.IsOnRing && !Options.UsesRegistry:
                 _protocol.Stabilize();
                 break;
         }
 
-        Settle();
+        EndStep();
     }
 
     /// <summary>
     /// Advances the time. After a pause, the node briefly ignores forwarded operations. They may have been queued
     /// for so long that their origin has retried and completed them elsewhere.
     /// </summary>
-    private void Wake(Instant now)
+    private void AdvanceTime(Instant now)
     {
-        _node.Now = now;
-        if (now - _lastCall > Options.RetryInterval)
+        _context.Now = now;
+        if (now - _lastInputAt > Options.RetryInterval)
         {
-            _deafUntil = now + Options.RetryInterval;
+            _ignoreOperationsUntil = now + Options.RetryInterval;
         }
 
-        _lastCall = now;
-        ForgetIfTooLongAway();
+        _lastInputAt = now;
+        ClearStoreIfStale();
     }
 
-    private void Answer(NodeRef from, Question question)
+    private void HandleRequest(NodeRef from, RingRequest request)
     {
-        switch (question)
+        switch (request)
         {
             case Ping ping:
-                _node.Send(from, new Pong(ping.Number));
+                _context.Send(from, new Pong(ping.RequestId));
                 break;
-            case AskStep step:
-                _node.Send(from, _protocol.LookupStep(step.Target) with { Number = step.Number });
+            case LookupStepRequest step:
+                _context.Send(from, _protocol.GetLookupStep(step.Target) with { RequestId = step.RequestId });
                 break;
-            case AskNeighbours ask:
-                _node.Send(from, _membership.Describe(ask.Number));
+            case NeighborsRequest neighborsRequest:
+                _context.Send(from, _membership.CreateNeighborsResponse(neighborsRequest.RequestId));
                 break;
-            case Notify notify:
+            case NotifyRequest notify:
                 _departure.TrackJoin(from, notify.IsJoining);
                 _protocol.Rectify(from, notify);
                 break;
-            case Leaving leaving:
-                _departure.OnLeaving(from, leaving);
+            case LeaveRequest leaving:
+                _departure.HandleLeaveRequest(from, leaving);
                 break;
-            case Hold hold:
-                _replication.Take(from, hold);
+            case StoreRequest store:
+                _replicator.HandleStore(from, store);
                 break;
-            case Fetch fetch:
-                _replication.Give(from, fetch);
+            case FetchRequest fetch:
+                _replicator.HandleFetch(from, fetch);
                 break;
-            case FetchRange when _membership.IsHandingOver:
+            case FetchRangeRequest when _membership.IsHandingOver:
                 // The joining node tries again at the node that takes over this range.
-                _node.Send(from, new NotOnRing(question.Number));
+                _context.Send(from, new NotOnRingResponse(request.RequestId));
                 break;
-            case FetchRange fetch:
+            case FetchRangeRequest fetch:
                 _departure.TrackJoin(from, isInProgress: true);
-                _replication.Give(from, fetch);
+                _replicator.HandleFetchRange(from, fetch);
                 break;
-            case Compare compare:
-                _replication.Answer(from, compare);
+            case CompareRequest compare:
+                _replicator.HandleCompare(from, compare);
                 break;
         }
     }
 
-    private void JoinFailed(string problem)
+    private void OnJoinFailed(string error)
     {
-        JoinProblem = problem;
-        _joinAgain = _node.Now + Options.StabilizeInterval;
+        JoinError = error;
+        _joinRetryAt = _context.Now + Options.StabilizeInterval;
     }
 
-    private void Begin()
+    private void StartTimers()
     {
-        JoinProblem = null;
-        _nextStabilize = _node.Now + Around(Options.StabilizeInterval);
-        _nextFinger = Options.TableIsGiven ? Instant.Forever : _node.Now + Around(Options.FingerInterval);
-        _nextSync = _node.Now;
+        JoinError = null;
+        _nextStabilize = _context.Now + AddJitter(Options.StabilizeInterval);
+        _nextFixFingers = Options.UsesRegistry
+            ? Instant.DistantFuture
+            : _context.Now + AddJitter(Options.FixFingersInterval);
+        _nextSync = _context.Now;
     }
 
     /// <summary>Runs after every input, and reacts to changes of the range and the neighbors.</summary>
-    private void Settle()
+    private void EndStep()
     {
-        if (_membership.Standing == Standing.Member && _nextStabilize == Instant.Forever)
+        if (_membership.State == NodeState.Member && _nextStabilize == Instant.DistantFuture)
         {
-            Begin();
+            StartTimers();
         }
 
-        if (_replication.HasTakenStrays)
+        if (_replicator.HasUnreplicatedEntries)
         {
-            _replication.HasTakenStrays = false;
-            _nextSync = _nextSync == Instant.Forever ? Instant.Forever : _node.Now;
+            _replicator.HasUnreplicatedEntries = false;
+            _nextSync = _nextSync == Instant.DistantFuture ? Instant.DistantFuture : _context.Now;
         }
 
-        if (_seenRange != _range.Changes || _seenNeighbours != _membership.Changes)
+        if (_lastRangeVersion != _range.Version || _lastMembershipVersion != _membership.Version)
         {
-            _seenRange = _range.Changes;
-            _seenNeighbours = _membership.Changes;
-            _nextSync = _nextSync == Instant.Forever ? Instant.Forever : _node.Now;
-            _desk.TryParked();
+            _lastRangeVersion = _range.Version;
+            _lastMembershipVersion = _membership.Version;
+            _nextSync = _nextSync == Instant.DistantFuture ? Instant.DistantFuture : _context.Now;
+            _router.RetryDeferred();
         }
 
-        _protocol.FinishJoinIfSettled();
-        _owned.GoOn();
-        _departure.Continue(_owned.IsWriting);
+        _protocol.FinishJoinIfSynced();
+        _executor.RunReadyOperations();
+        _departure.Advance(_executor.IsWriting);
     }
 
     /// <summary>
     /// Clears the store after a very long time without a lease. The other nodes may have removed keys and discarded
     /// the tombstones since then, so these entries could bring removed keys back.
     /// </summary>
-    private void ForgetIfTooLongAway()
+    private void ClearStoreIfStale()
     {
         if (
-            _range.LeaseUntil != Instant.Forever
-            && _range.LeaseUntil > Instant.Never
-            && _range.LeaseUntil + Options.MaxUnheard < _node.Now
+            _range.LeaseExpiresAt != Instant.DistantFuture
+            && _range.LeaseExpiresAt > Instant.DistantPast
+            && _range.LeaseExpiresAt + Options.MaxStaleness < _context.Now
         )
         {
             _store.Clear();
@@ -407,5 +409,5 @@ internal sealed class ChordNode
     }
 
     /// <summary>Adds jitter to an interval, so that nodes that started together do not stay in step.</summary>
-    private TimeSpan Around(TimeSpan span) => _node.Random.Between(span * 0.5, span * 1.5);
+    private TimeSpan AddJitter(TimeSpan interval) => _context.Random.NextInRange(interval * 0.5, interval * 1.5);
 }

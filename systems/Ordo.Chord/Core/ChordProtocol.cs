@@ -20,14 +20,14 @@ namespace Ordo.Chord.Core;
 /// and the successor does not take the range over while that lease may be in use.
 /// </para>
 /// <para>
-/// A remote call in the paper's pseudocode is <see cref="Questions.Ask"/> here. Its callback receives null if the
+/// A remote call in the paper's pseudocode is <see cref="RequestTracker.Send"/> here. Its callback receives null if the
 /// other node did not respond, and by then that node has been removed from the routing table.
-/// <see cref="Departure"/> implements the voluntary departure of a node.
+/// <see cref="LeaveProtocol"/> implements the voluntary departure of a node.
 /// </para>
 /// </remarks>
 internal sealed class ChordProtocol(
-    NodeContext node,
-    Questions questions,
+    NodeContext context,
+    RequestTracker requests,
     RoutingTable table,
     Membership membership,
     KeyRange range,
@@ -48,40 +48,40 @@ internal sealed class ChordProtocol(
     /// <summary>Called with the reason when an attempt to <see cref="Join"/> fails.</summary>
     public Action<string> OnJoinFailed { get; set; } = _ => { };
 
-    private NodeRef Self => node.Self;
+    private NodeRef Self => context.Self;
 
     /// <summary>Finds the first live node at or after an ID. That node owns the ID.</summary>
     /// <remarks>
-    /// The lookup is iterative: <see cref="Lookup"/> asks one node after another for its <see cref="LookupStep"/>. The
+    /// The lookup is iterative: <see cref="IterativeLookup"/> asks one node after another for its <see cref="GetLookupStep"/>. The
     /// first step is local and offers every known node, because most of them may have failed.
     /// </remarks>
-    public void FindSuccessor(RingId id, Action<LookupResult> then) =>
-        new Lookup(node, questions, id, then).StartHere(LookupStep(id, int.MaxValue));
+    public void FindSuccessor(RingId id, Action<LookupResult> callback) =>
+        new IterativeLookup(context, requests, id, callback).StartLocally(GetLookupStep(id, int.MaxValue));
 
     /// <summary>
     /// Returns what this node knows about an ID: whether it owns the ID, which of its successors follow the ID, and
     /// its closest preceding fingers, best first.
     /// </summary>
-    public Step LookupStep(RingId id, int maxNextHops = MaxNextHops)
+    public LookupStepResponse GetLookupStep(RingId id, int maxNextHops = MaxNextHops)
     {
         var owns = range.Owns(id);
         var owners = new List<NodeRef>();
         for (var i = 0; !owns && i < table.Successors.Count; i++)
         {
-            if (id.IsIn(Self.Id, table.Successors[i].Id))
+            if (id.IsInRange(Self.Id, table.Successors[i].Id))
             {
                 owners.Add(table.Successors[i]);
             }
         }
 
-        var known = table.Known();
+        var known = table.GetKnownNodes();
         var nextHops = new List<NodeRef>();
         for (var i = IndexOfClosestPreceding(id); i >= 0 && nextHops.Count < maxNextHops; i--)
         {
             nextHops.Add(known[i]);
         }
 
-        return new Step(0, owns, table.Predecessor, owners, nextHops);
+        return new LookupStepResponse(0, owns, table.Predecessor, owners, nextHops);
     }
 
     /// <summary>Returns the known node that is closest to an ID without passing it, or null if there is none.</summary>
@@ -89,14 +89,14 @@ internal sealed class ChordProtocol(
     public NodeRef? ClosestPrecedingFinger(RingId id)
     {
         var index = IndexOfClosestPreceding(id);
-        return index < 0 ? null : table.Known()[index];
+        return index < 0 ? null : table.GetKnownNodes()[index];
     }
 
     private int IndexOfClosestPreceding(RingId id)
     {
-        var known = table.Known();
+        var known = table.GetKnownNodes();
         var index = known.Count - 1;
-        while (index >= 0 && !known[index].Id.IsIn(Self.Id, id))
+        while (index >= 0 && !known[index].Id.IsInRange(Self.Id, id))
         {
             index--;
         }
@@ -109,34 +109,34 @@ internal sealed class ChordProtocol(
     /// The node finds its successor and copies the keys of its future range before it notifies anyone. The successor
     /// keeps serving those keys until it accepts the notification, so they stay available throughout.
     /// </remarks>
-    public void Join(NodeRef through)
+    public void Join(NodeRef seed)
     {
-        membership.Standing = Standing.Joining;
-        membership.LostAddresses.Add(through.Address);
-        new Lookup(node, questions, Self.Id, found =>
+        membership.State = NodeState.Joining;
+        membership.LostAddresses.Add(seed.Address);
+        new IterativeLookup(context, requests, Self.Id, result =>
         {
-            if (found.Owner is not { } successor || successor == Self)
+            if (result.Owner is not { } successor || successor == Self)
             {
-                OnJoinFailed($"no node of a ring answers at {through.Address}");
+                OnJoinFailed($"no node of a ring answers at {seed.Address}");
             }
             else if (successor.Id == Self.Id)
             {
-                OnJoinFailed($"the place {node.Options.Space.Show(Self.Id)} is taken by {successor.Address}");
+                OnJoinFailed($"the place {context.Options.IdSpace.Format(Self.Id)} is taken by {successor.Address}");
             }
             else
             {
-                JoinBefore(successor);
+                JoinAtSuccessor(successor);
             }
-        }).StartAt(through.Address);
+        }).StartAt(seed.Address);
     }
 
-    private void JoinBefore(NodeRef successor) => GetNeighbors(successor, neighbors =>
+    private void JoinAtSuccessor(NodeRef successor) => GetNeighbors(successor, neighbors =>
         {
             if (neighbors is null)
             {
                 OnJoinFailed($"{successor.Address} is unreachable or leaving");
             }
-            else if (!Self.Id.IsIn(neighbors.RangeStart, successor.Id))
+            else if (!Self.Id.IsInRange(neighbors.RangeStart, successor.Id))
             {
                 OnJoinFailed($"the range of {successor.Address} changed during the join");
             }
@@ -146,13 +146,13 @@ internal sealed class ChordProtocol(
             }
         });
 
-    private void CopyKeys(NodeRef successor, Neighbours neighbors, EntryName? after) =>
-        questions.Ask(
+    private void CopyKeys(NodeRef successor, NeighborsResponse neighbors, EntryName? after) =>
+        requests.Send(
             successor,
-            number => new FetchRange(number, neighbors.RangeStart, Self.Id, after),
-            reply =>
+            requestId => new FetchRangeRequest(requestId, neighbors.RangeStart, Self.Id, after),
+            response =>
             {
-                if (reply is not Fetched page)
+                if (response is not FetchResponse page)
                 {
                     OnJoinFailed($"{successor.Address} is unreachable or leaving");
                     return;
@@ -160,35 +160,35 @@ internal sealed class ChordProtocol(
 
                 foreach (var entry in page.Entries)
                 {
-                    store.Merge(entry, node.Now);
+                    store.Merge(entry, context.Now);
                 }
 
                 if (page.HasMore && page.Entries.Count > 0)
                 {
                     CopyKeys(successor, neighbors, page.Entries[^1].Name);
                 }
-                else if (membership.Standing == Standing.Joining)
+                else if (membership.State == NodeState.Joining)
                 {
                     EnterRing(successor, neighbors);
                 }
             }
         );
 
-    private void EnterRing(NodeRef successor, Neighbours neighbors)
+    private void EnterRing(NodeRef successor, NeighborsResponse neighbors)
     {
-        membership.Enter(successor, neighbors);
+        membership.EnterRing(successor, neighbors);
         Notify();
         if (table.Predecessor is { } predecessor && !membership.IsClassic(predecessor))
         {
             // The predecessor would otherwise learn about this node only in its next periodic round.
-            node.Send(predecessor, new LookBehind());
+            context.Send(predecessor, new SuccessorChangedMessage());
         }
     }
 
     /// <summary>Ends a join once the node has a lease and has fetched the writes that it missed.</summary>
-    public void FinishJoinIfSettled()
+    public void FinishJoinIfSynced()
     {
-        if (membership.IsJoining && range.HasLease && range.IsAllSettled)
+        if (membership.IsJoining && range.HasLease && range.IsFullySynced)
         {
             membership.IsJoining = false;
             Notify();
@@ -202,10 +202,10 @@ internal sealed class ChordProtocol(
     public void Stabilize()
     {
         _recheckedSuccessor = null;
-        StartRound();
+        StartStabilizeRound();
     }
 
-    private void StartRound()
+    private void StartStabilizeRound()
     {
         if (!membership.IsOnRing)
         {
@@ -223,7 +223,7 @@ internal sealed class ChordProtocol(
         {
             ReconnectThroughFingers();
         }
-        else if (node.Options.TableIsGiven)
+        else if (context.Options.UsesRegistry)
         {
             // The registry supplies the successor list, so only the lease needs renewing.
             Notify();
@@ -240,7 +240,7 @@ internal sealed class ChordProtocol(
         var successor = table.Successor;
         if (successor == Self)
         {
-            EndRound();
+            EndStabilizeRound();
             return;
         }
 
@@ -254,36 +254,36 @@ internal sealed class ChordProtocol(
             }
 
             membership.SetSuccessors(successor, neighbors.Successors);
-            if (neighbors.Predecessor is { } between && between.Id.IsBetween(Self.Id, successor.Id))
+            if (neighbors.Predecessor is { } candidate && candidate.Id.IsBetween(Self.Id, successor.Id))
             {
-                StabilizeFromPredecessor(between);
+                StabilizeFromPredecessor(candidate);
             }
             else
             {
-                EndRound();
+                EndStabilizeRound();
             }
         });
     }
 
     /// <summary>Adopts the successor's predecessor as the new successor, but only if it responds.</summary>
-    private void StabilizeFromPredecessor(NodeRef between) => GetNeighbors(between, neighbors =>
+    private void StabilizeFromPredecessor(NodeRef candidate) => GetNeighbors(candidate, neighbors =>
         {
             if (neighbors is not null)
             {
-                membership.SetSuccessors(between, neighbors.Successors);
+                membership.SetSuccessors(candidate, neighbors.Successors);
             }
 
-            EndRound();
+            EndStabilizeRound();
         });
 
-    private void EndRound()
+    private void EndStabilizeRound()
     {
         _isStabilizing = false;
         Notify();
         if (_mustStabilizeAgain)
         {
             _mustStabilizeAgain = false;
-            StartRound();
+            StartStabilizeRound();
         }
     }
 
@@ -298,23 +298,23 @@ internal sealed class ChordProtocol(
         }
 
         // The lease starts when the request is sent, so it ends here before it ends at the successor.
-        var sent = node.Now;
+        var sentAt = context.Now;
         if (membership.IsClassic(successor))
         {
-            range.Grant(sent, successor);
+            range.GrantLease(sentAt, successor);
             return;
         }
 
-        questions.Ask(
+        requests.Send(
             successor,
-            number => new Notify(number, range.Start, membership.IsJoining),
-            reply =>
+            requestId => new NotifyRequest(requestId, range.Start, membership.IsJoining),
+            response =>
             {
                 var isCurrent = successor == table.Successor && !membership.IsHandingOver;
-                if (isCurrent && reply is Neighbours neighbors && membership.IsJoining && membership.IsOnRing)
+                if (isCurrent && response is NeighborsResponse neighbors && membership.IsJoining && membership.IsOnRing)
                 {
                     // The successor's range has changed since this node copied its keys.
-                    if (neighbors.RangeStart != range.Start && Self.Id.IsIn(neighbors.RangeStart, successor.Id))
+                    if (neighbors.RangeStart != range.Start && Self.Id.IsInRange(neighbors.RangeStart, successor.Id))
                     {
                         EnterRing(successor, neighbors);
                     }
@@ -322,7 +322,7 @@ internal sealed class ChordProtocol(
                     return;
                 }
 
-                if (!isCurrent || reply is not Notified { Predecessor: { } accepted })
+                if (!isCurrent || response is not NotifyResponse { Predecessor: { } accepted })
                 {
                     return;
                 }
@@ -330,9 +330,9 @@ internal sealed class ChordProtocol(
                 if (accepted == Self)
                 {
                     membership.IsAccepted = true;
-                    range.Grant(sent, successor);
+                    range.GrantLease(sentAt, successor);
                 }
-                else if (!node.Options.TableIsGiven)
+                else if (!context.Options.UsesRegistry)
                 {
                     OnOtherNodeAccepted(accepted, successor);
                 }
@@ -348,7 +348,7 @@ internal sealed class ChordProtocol(
             if (_recheckedSuccessor != successor)
             {
                 _recheckedSuccessor = successor;
-                StartRound();
+                StartStabilizeRound();
             }
         }
         else if (other.Id.IsBetween(range.Start, Self.Id))
@@ -361,7 +361,7 @@ internal sealed class ChordProtocol(
 
     /// <summary>Handles a <see cref="Notify"/> from a node that believes it is this node's predecessor.</summary>
     /// <remarks>This is Zave's rectify. Stoica et al. call the receiving side notify as well.</remarks>
-    public void Rectify(NodeRef candidate, Notify request)
+    public void Rectify(NodeRef candidate, NotifyRequest request)
     {
         // Even a request that is rejected shows that the predecessor is alive, so it postpones a takeover.
         if (table.Predecessor == candidate)
@@ -371,7 +371,7 @@ internal sealed class ChordProtocol(
 
         if (!membership.CanGrantLeaseTo(candidate))
         {
-            node.Send(candidate, new Notified(request.Number, null));
+            context.Send(candidate, new NotifyResponse(request.RequestId, null));
             return;
         }
 
@@ -379,15 +379,15 @@ internal sealed class ChordProtocol(
         // owners. With a smaller one, some would have none, and their next owner would not know that they are here.
         if (request.IsJoining && range.Owns(candidate.Id) && request.RangeStart != range.Start)
         {
-            node.Send(candidate, membership.Describe(request.Number));
+            context.Send(candidate, membership.CreateNeighborsResponse(request.RequestId));
             return;
         }
 
         // A predecessor inside the claimed range keeps its part. The candidate learns about it from the response and
         // tries again with a smaller range.
         var current = table.Predecessor;
-        var claimsTooMuch = current is not null && current.Id.IsBetween(request.RangeStart, candidate.Id);
-        if (candidate != current && candidate != Self && !claimsTooMuch)
+        var claimOverlapsPredecessor = current is not null && current.Id.IsBetween(request.RangeStart, candidate.Id);
+        if (candidate != current && candidate != Self && !claimOverlapsPredecessor)
         {
             if (current is null || candidate.Id.IsBetween(current.Id, Self.Id))
             {
@@ -399,19 +399,19 @@ internal sealed class ChordProtocol(
             }
         }
 
-        node.Send(candidate, new Notified(request.Number, table.Predecessor));
+        context.Send(candidate, new NotifyResponse(request.RequestId, table.Predecessor));
     }
 
     private void ReplacePredecessorIfFailed(NodeRef current, NodeRef candidate) =>
-        questions.Ask(
+        requests.Send(
             current,
-            number => new Ping(number),
-            reply =>
+            requestId => new Ping(requestId),
+            response =>
             {
-                if (reply is null && table.Predecessor is null && !membership.IsHandingOver)
+                if (response is null && table.Predecessor is null && !membership.IsHandingOver)
                 {
                     AdoptPredecessor(candidate);
-                    node.Send(candidate, new LookBehind());
+                    context.Send(candidate, new SuccessorChangedMessage());
                 }
             }
         );
@@ -437,17 +437,17 @@ internal sealed class ChordProtocol(
             return;
         }
 
-        var fingers = table.Fingers.Count;
+        var fingerCount = table.Fingers.Count;
         var index = SetFingersUpTo(table.Successor, _nextFinger);
-        if (index == fingers)
+        if (index == fingerCount)
         {
-            index = Math.Min(SetFingersUpTo(table.Successor, 0), fingers - 1);
+            index = Math.Min(SetFingersUpTo(table.Successor, 0), fingerCount - 1);
         }
 
         _nextFinger = index + 1;
-        FindSuccessor(FingerStart(index), found =>
+        FindSuccessor(GetFingerStart(index), result =>
         {
-            if (found.Owner is { } owner)
+            if (result.Owner is { } owner)
             {
                 table.SetFinger(index, owner);
                 _nextFinger = SetFingersUpTo(owner, index + 1);
@@ -458,7 +458,7 @@ internal sealed class ChordProtocol(
     /// <summary>Points consecutive fingers at a node until one starts after it, and returns that one's index.</summary>
     private int SetFingersUpTo(NodeRef target, int index)
     {
-        while (index < table.Fingers.Count && FingerStart(index).IsIn(Self.Id, target.Id))
+        while (index < table.Fingers.Count && GetFingerStart(index).IsInRange(Self.Id, target.Id))
         {
             table.SetFinger(index++, target);
         }
@@ -477,7 +477,7 @@ internal sealed class ChordProtocol(
             && !membership.IsClassic(predecessor)
         )
         {
-            questions.Ask(predecessor, number => new Ping(number), _ => { });
+            requests.Send(predecessor, requestId => new Ping(requestId), _ => { });
         }
     }
 
@@ -488,46 +488,47 @@ internal sealed class ChordProtocol(
     /// </remarks>
     public void MergeRings()
     {
-        if (!membership.IsOnRing || node.Options.TableIsGiven)
+        if (!membership.IsOnRing || context.Options.UsesRegistry)
         {
             return;
         }
 
         foreach (var address in membership.LostAddresses.Next(AddressesPerMerge))
         {
-            FindSuccessorThrough(address);
+            FindSuccessorViaAddress(address);
         }
 
-        FindSuccessorThrough(Self.Address);
+        FindSuccessorViaAddress(Self.Address);
     }
 
-    private void FindSuccessorThrough(string address) => new Lookup(node, questions, FingerStart(0), found =>
+    private void FindSuccessorViaAddress(string address) =>
+        new IterativeLookup(context, requests, GetFingerStart(0), result =>
         {
             // A response alone is not enough to forget the address. It may lead to a ring that is still separate.
-            if (found.Owner == table.Successor)
+            if (result.Owner == table.Successor)
             {
                 membership.LostAddresses.Remove(address);
             }
 
-            AdoptSuccessorIfCloser(found.Owner);
+            AdoptSuccessorIfCloser(result.Owner);
         }).StartAt(address);
 
     /// <summary>Finds a new successor after every node of the successor list has failed.</summary>
     private void ReconnectThroughFingers()
     {
-        if (table.Known().Count == 0)
+        if (table.GetKnownNodes().Count == 0)
         {
             membership.OwnRingIfAlone();
             return;
         }
 
         _isStabilizing = true;
-        new Lookup(node, questions, FingerStart(0), found =>
+        new IterativeLookup(context, requests, GetFingerStart(0), result =>
         {
             _isStabilizing = false;
-            AdoptSuccessorIfCloser(found.Owner);
+            AdoptSuccessorIfCloser(result.Owner);
             membership.OwnRingIfAlone();
-        }).StartHere(new Step(0, Owns: false, null, table.Known(), []));
+        }).StartLocally(new LookupStepResponse(0, OwnsTarget: false, null, table.GetKnownNodes(), []));
     }
 
     /// <summary>Makes a node the successor if it is closer than the current one and responds.</summary>
@@ -542,15 +543,19 @@ internal sealed class ChordProtocol(
         {
             if (neighbors is not null)
             {
-                range.EndOwningEverything();
+                range.StopOwningWholeRing();
                 membership.SetSuccessors(candidate, neighbors.Successors);
                 Notify();
             }
         });
     }
 
-    private void GetNeighbors(NodeRef other, Action<Neighbours?> then) =>
-        questions.Ask(other, number => new AskNeighbours(number), reply => then(reply as Neighbours));
+    private void GetNeighbors(NodeRef other, Action<NeighborsResponse?> callback) =>
+        requests.Send(
+            other,
+            requestId => new NeighborsRequest(requestId),
+            response => callback(response as NeighborsResponse)
+        );
 
-    private RingId FingerStart(int index) => node.Options.Space.FingerStart(Self.Id, index);
+    private RingId GetFingerStart(int index) => context.Options.IdSpace.GetFingerStart(Self.Id, index);
 }

@@ -8,13 +8,13 @@ internal readonly record struct Envelope(NodeRef From, NodeRef To, RingMessage M
 internal sealed class Outbox
 {
     private readonly List<Envelope> _messages = [];
-    private readonly List<Outcome> _outcomes = [];
+    private readonly List<OperationOutcome> _outcomes = [];
 
     /// <summary>What is to be sent. Messages to a node arrive in order or not at all.</summary>
     public IReadOnlyList<Envelope> Messages => _messages;
 
     /// <summary>The ends of operations that were submitted here.</summary>
-    public IReadOnlyList<Outcome> Outcomes => _outcomes;
+    public IReadOnlyList<OperationOutcome> Outcomes => _outcomes;
 
     public void Clear()
     {
@@ -24,5 +24,5 @@ internal sealed class Outbox
 
     public void Send(NodeRef from, NodeRef to, RingMessage message) => _messages.Add(new Envelope(from, to, message));
 
-    public void End(Outcome outcome) => _outcomes.Add(outcome);
+    public void AddOutcome(OperationOutcome outcome) => _outcomes.Add(outcome);
 }

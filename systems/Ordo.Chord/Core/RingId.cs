@@ -6,7 +6,7 @@ namespace Ordo.Chord.Core;
 /// <summary>A place on the ring: 160 bits, compared and added modulo 2¹⁶⁰.</summary>
 /// <remarks>
 /// A ring of fewer bits uses the topmost ones and leaves the others zero, so that the arithmetic is the same for every
-/// ring (<see cref="RingSpace"/> knows how many there are).
+/// ring (<see cref="IdSpace"/> knows how many there are).
 /// </remarks>
 /// <param name="High">The upper 128 bits.</param>
 /// <param name="Low">The lower 32 bits.</param>
@@ -59,15 +59,15 @@ internal readonly record struct RingId(UInt128 High, uint Low) : IComparable<Rin
     /// <summary>
     /// Whether this place lies clockwise after one place and up to another; the same place twice means the whole ring.
     /// </summary>
-    public bool IsIn(RingId from, RingId to) => from == to || (this != from && this - from <= to - from);
+    public bool IsInRange(RingId from, RingId to) => from == to || (this != from && this - from <= to - from);
 
     /// <summary>
     /// Whether this place lies between two others, both excluded; the same place twice means all the ring but it.
     /// </summary>
-    public bool IsBetween(RingId from, RingId to) => this != from && this != to && IsIn(from, to);
+    public bool IsBetween(RingId from, RingId to) => this != from && this != to && IsInRange(from, to);
 
     /// <summary>How far around the ring the place is, from 0 to 1.</summary>
-    public double Turn => (double)High / Math.Pow(2, 128);
+    public double RingFraction => (double)High / Math.Pow(2, 128);
 
     public int CompareTo(RingId other) => High != other.High ? High.CompareTo(other.High) : Low.CompareTo(other.Low);
 

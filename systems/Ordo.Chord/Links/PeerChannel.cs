@@ -27,26 +27,26 @@ internal sealed class PeerChannel : IDisposable
 
     /// <summary>Prepares the way; nothing is sent before the first call.</summary>
     /// <param name="timeout">How long each call with one answer may take, the connection included.</param>
-    /// <param name="pingAfter">
+    /// <param name="keepAliveInterval">
     /// After how long a silence it is pinged: only nodes of ours, since others close connections that ping.
     /// </param>
-    public PeerChannel(HostAndPort address, TimeSpan timeout, TimeSpan? pingAfter = null)
+    public PeerChannel(HostAndPort address, TimeSpan timeout, TimeSpan? keepAliveInterval = null)
     {
-        var connections = new SocketsHttpHandler
+        var handler = new SocketsHttpHandler
         {
             UseProxy = false,
             ConnectTimeout = timeout,
-            KeepAlivePingDelay = pingAfter ?? Timeout.InfiniteTimeSpan,
-            KeepAlivePingTimeout = pingAfter ?? Timeout.InfiniteTimeSpan,
+            KeepAlivePingDelay = keepAliveInterval ?? Timeout.InfiniteTimeSpan,
+            KeepAlivePingTimeout = keepAliveInterval ?? Timeout.InfiniteTimeSpan,
         };
-        _channel = ServerChannel.To(address.ToUri(), connections, MaxReceiveBytes);
-        Calls = _channel.Intercept(new CallEnds(timeout));
+        _channel = GrpcChannelFactory.Create(address.ToUri(), handler, MaxReceiveBytes);
+        Invoker = _channel.Intercept(new DeadlineInterceptor(timeout));
     }
 
-    public CallInvoker Calls { get; }
+    public CallInvoker Invoker { get; }
 
     /// <summary>Whether nobody can have seen a call that failed: there was no connection for it.</summary>
-    public static bool IsUnseen(RpcException failure) =>
+    public static bool IsConnectFailure(RpcException failure) =>
         failure.Status.DebugException
             is TimeoutException
                 or HttpRequestException
@@ -59,7 +59,7 @@ internal sealed class PeerChannel : IDisposable
     /// <summary>
     /// Ends calls after their time, cancelled ones as all of .NET does, and tells in one sentence why one failed.
     /// </summary>
-    private sealed class CallEnds(TimeSpan timeout) : Interceptor
+    private sealed class DeadlineInterceptor(TimeSpan timeout) : Interceptor
     {
         public override AsyncUnaryCall<TResponse> AsyncUnaryCall<TRequest, TResponse>(
             TRequest request,
@@ -72,7 +72,7 @@ internal sealed class PeerChannel : IDisposable
                 request,
                 new ClientInterceptorContext<TRequest, TResponse>(context.Method, context.Host, options)
             );
-            var response = EndAsync(call.ResponseAsync, options.CancellationToken);
+            var response = AwaitResponseAsync(call.ResponseAsync, options.CancellationToken);
             return new AsyncUnaryCall<TResponse>(
                 response,
                 call.ResponseHeadersAsync,
@@ -82,7 +82,7 @@ internal sealed class PeerChannel : IDisposable
             );
         }
 
-        private static async Task<T> EndAsync<T>(Task<T> response, CancellationToken cancellation)
+        private static async Task<T> AwaitResponseAsync<T>(Task<T> response, CancellationToken cancellation)
         {
             try
             {
@@ -91,11 +91,11 @@ internal sealed class PeerChannel : IDisposable
             catch (RpcException failure)
             {
                 cancellation.ThrowIfCancellationRequested();
-                throw new RpcException(Explain(failure.Status), failure.Trailers);
+                throw new RpcException(TranslateStatus(failure.Status), failure.Trailers);
             }
         }
 
-        private static Status Explain(Status status) =>
+        private static Status TranslateStatus(Status status) =>
             status.DebugException?.GetBaseException() switch
             {
                 null when status is { StatusCode: StatusCode.DeadlineExceeded, Detail: "" } => new Status(
@@ -103,15 +103,15 @@ internal sealed class PeerChannel : IDisposable
                     "the call took longer than it may"
                 ),
                 null => status,
-                HttpProtocolException { ErrorCode: ProtocolError or Http11Required } other => new Status(
+                HttpProtocolException { ErrorCode: ProtocolError or Http11Required } protocolError => new Status(
                     status.StatusCode,
                     "whoever answers does not speak gRPC",
-                    other
+                    protocolError
                 ),
-                TimeoutException late => new Status(
+                TimeoutException timeoutError => new Status(
                     StatusCode.Unavailable,
                     "no connection within the time for it",
-                    late
+                    timeoutError
                 ),
                 var cause => new Status(status.StatusCode, cause.Message.TrimEnd('.'), status.DebugException),
             };

@@ -16,26 +16,26 @@ internal sealed class PeerLink : IAsyncDisposable
     /// <summary>
     /// Envelopes that may wait. More do only when the other side stands still, and is better taken for gone.
     /// </summary>
-    private const int MaxWaiting = 16 * 1024;
+    private const int MaxQueuedEnvelopes = 16 * 1024;
 
     /// <summary>Bytes of the envelopes that may wait: some of the largest.</summary>
-    private const long MaxWaitingBytes = 32 * 1024 * 1024;
+    private const long MaxQueuedBytes = 32 * 1024 * 1024;
 
     /// <summary>
     /// From this size on a batch is full: with the largest envelope as its last the other side still takes it.
     /// </summary>
-    private const int FullBytes = 64 * 1024;
+    private const int BatchThresholdBytes = 64 * 1024;
 
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan PingAfter = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan KeepAliveInterval = TimeSpan.FromSeconds(2);
 
     /// <summary>
     /// How long the other side may take to say that it has read everything, when a link is not needed any more.
     /// </summary>
     private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(2);
 
-    private readonly Channel<(Envelope Envelope, int Bytes)> _waiting = Channel.CreateBounded<(Envelope, int)>(
-        new BoundedChannelOptions(MaxWaiting)
+    private readonly Channel<(Envelope Envelope, int Bytes)> _sendQueue = Channel.CreateBounded<(Envelope, int)>(
+        new BoundedChannelOptions(MaxQueuedEnvelopes)
         {
             SingleReader = true,
             SingleWriter = true,
@@ -45,22 +45,22 @@ internal sealed class PeerLink : IAsyncDisposable
 
     private readonly CancellationTokenSource _stop = new();
     private readonly PeerChannel _channel;
-    private readonly string _ring;
-    private readonly Action<PeerLink, Status> _lost;
-    private readonly Task _running;
-    private long _waitingBytes;
+    private readonly string _ringName;
+    private readonly Action<PeerLink, Status> _onConnectionLost;
+    private readonly Task _runTask;
+    private long _queuedBytes;
 
     /// <summary>Opens the way.</summary>
-    /// <param name="lost">
+    /// <param name="onConnectionLost">
     /// Called at most once, by any thread, when the stream ends and was not to: with the reason.
     /// </param>
-    public PeerLink(HostAndPort address, string ring, Action<PeerLink, Status> lost)
+    public PeerLink(HostAndPort address, string ringName, Action<PeerLink, Status> onConnectionLost)
     {
         Address = address.ToString();
-        _ring = ring;
-        _lost = lost;
-        _channel = new PeerChannel(address, ConnectTimeout, PingAfter);
-        _running = Task.Run(RunAsync);
+        _ringName = ringName;
+        _onConnectionLost = onConnectionLost;
+        _channel = new PeerChannel(address, ConnectTimeout, KeepAliveInterval);
+        _runTask = Task.Run(RunAsync);
     }
 
     public string Address { get; }
@@ -72,56 +72,56 @@ internal sealed class PeerLink : IAsyncDisposable
     public bool Send(Envelope envelope)
     {
         var bytes = envelope.CalculateSize();
-        return Interlocked.Add(ref _waitingBytes, bytes) <= MaxWaitingBytes
-            && _waiting.Writer.TryWrite((envelope, bytes));
+        return Interlocked.Add(ref _queuedBytes, bytes) <= MaxQueuedBytes
+            && _sendQueue.Writer.TryWrite((envelope, bytes));
     }
 
     /// <summary>Closes the link once what waits has been sent. Nobody counts as out of reach by that.</summary>
     public async Task CloseAsync()
     {
-        _waiting.Writer.TryComplete();
-        await Task.WhenAny(_running, Task.Delay(CloseTimeout));
+        _sendQueue.Writer.TryComplete();
+        await Task.WhenAny(_runTask, Task.Delay(CloseTimeout));
         await DisposeAsync();
     }
 
     public async ValueTask DisposeAsync()
     {
-        _waiting.Writer.TryComplete();
+        _sendQueue.Writer.TryComplete();
         await _stop.CancelAsync();
-        await _running;
+        await _runTask;
         _channel.Dispose();
         _stop.Dispose();
     }
 
     private async Task RunAsync()
     {
-        var headers = new Metadata { { RingFace.RingHeader, _ring } };
-        using var call = new Ring.RingClient(_channel.Calls).Talk(headers, cancellationToken: _stop.Token);
-        var writing = WriteAsync(call.RequestStream);
+        var headers = new Metadata { { RingService.RingHeader, _ringName } };
+        using var call = new Ring.RingClient(_channel.Invoker).Talk(headers, cancellationToken: _stop.Token);
+        var writeTask = WriteAsync(call.RequestStream);
         await ((Task)call.ResponseAsync).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (!_stop.IsCancellationRequested)
         {
-            _lost(this, call.GetStatus());
+            _onConnectionLost(this, call.GetStatus());
         }
 
-        await writing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // It fails when the call has ended, which was told.
+        await writeTask.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // It fails when the call has ended, which was told.
     }
 
     private async Task WriteAsync(IClientStreamWriter<Batch> stream)
     {
-        var waiting = _waiting.Reader;
-        while (await waiting.WaitToReadAsync())
+        var reader = _sendQueue.Reader;
+        while (await reader.WaitToReadAsync())
         {
             var batch = new Batch();
             var bytes = 0;
-            while (bytes < FullBytes && waiting.TryRead(out var next))
+            while (bytes < BatchThresholdBytes && reader.TryRead(out var next))
             {
                 batch.Envelopes.Add(next.Envelope);
                 bytes += next.Bytes;
             }
 
             await stream.WriteAsync(batch);
-            Interlocked.Add(ref _waitingBytes, -bytes);
+            Interlocked.Add(ref _queuedBytes, -bytes);
         }
 
         await stream.CompleteAsync();

@@ -18,17 +18,17 @@ internal static class RingCodec
     private const int IdBytes = RingId.Bits / 8;
 
     /// <summary>How many nodes, names or entries one message may carry: far more than our own nodes send.</summary>
-    private const int MaxList = 64 * 1024;
+    private const int MaxListLength = 64 * 1024;
 
     public static Wire.Envelope Encode(Envelope envelope)
     {
         var wire = new Wire.Envelope { From = ToWire(envelope.From), To = ToWire(envelope.To.Id) };
         wire.Number = envelope.Message switch
         {
-            Question question => question.Number,
-            Reply reply => reply.Number,
-            Operation operation => operation.Number,
-            Outcome outcome => outcome.Number,
+            RingRequest request => request.RequestId,
+            RingResponse response => response.RequestId,
+            Operation operation => operation.RequestId,
+            OperationOutcome outcome => outcome.RequestId,
             _ => 0,
         };
         switch (envelope.Message)
@@ -36,20 +36,20 @@ internal static class RingCodec
             case Operation operation:
                 wire.Operation = ToWire(operation);
                 break;
-            case Outcome outcome:
+            case OperationOutcome outcome:
                 wire.Outcome = ToWire(outcome);
                 break;
-            case LookBehind:
-                wire.LookBehind = Nothing;
+            case SuccessorChangedMessage:
+                wire.LookBehind = EmptyMessage;
                 break;
-            case Question question:
-                Encode(question, wire);
+            case RingRequest request:
+                Encode(request, wire);
                 break;
-            case Reply reply:
-                Encode(reply, wire);
+            case RingResponse response:
+                Encode(response, wire);
                 break;
             default:
-                throw Unknown(envelope.Message);
+                throw CreateUnknownMessageError(envelope.Message);
         }
 
         return wire;
@@ -59,8 +59,8 @@ internal static class RingCodec
     public static RingMessage? Decode(Wire.Envelope wire)
     {
         var decoder = new Decoder();
-        var message = decoder.Message(wire);
-        return decoder.Failed ? null : message;
+        var message = decoder.ReadMessage(wire);
+        return decoder.HasFailed ? null : message;
     }
 
     /// <summary>A place as bytes.</summary>
@@ -73,7 +73,7 @@ internal static class RingCodec
     }
 
     /// <summary>A place from bytes.</summary>
-    public static bool TryRead(ByteString bytes, out RingId id)
+    public static bool TryReadId(ByteString bytes, out RingId id)
     {
         id = default;
         if (bytes.Length != IdBytes)
@@ -94,56 +94,56 @@ internal static class RingCodec
     public static NodeRef? ToNode(Wire.NodeRef? node) =>
         node is not null
         && node.Address.Length is > 0 and <= HostAndPort.MaxHostLength + 8
-        && TryRead(node.Id, out var id)
+        && TryReadId(node.Id, out var id)
             ? new NodeRef(id, node.Address)
             : null;
 
     /// <summary>A thousand years: more than any removal is remembered for.</summary>
-    private const long MaxAgeMs = 1000L * 365 * 24 * 3600 * 1000;
+    private const long MaxTombstoneAgeMs = 1000L * 365 * 24 * 3600 * 1000;
 
-    private static Wire.Empty Nothing { get; } = new();
+    private static Wire.Empty EmptyMessage { get; } = new();
 
-    private static UnreachableException Unknown(RingMessage message) =>
+    private static UnreachableException CreateUnknownMessageError(RingMessage message) =>
         new($"{message.GetType().Name} has no form on the wire.");
 
-    private static void Encode(Question question, Wire.Envelope wire)
+    private static void Encode(RingRequest request, Wire.Envelope wire)
     {
-        switch (question)
+        switch (request)
         {
             case Ping:
-                wire.Ping = Nothing;
+                wire.Ping = EmptyMessage;
                 break;
-            case AskStep ask:
-                wire.AskStep = new Wire.AskStep { Target = ToWire(ask.Target) };
+            case LookupStepRequest lookup:
+                wire.AskStep = new Wire.AskStep { Target = ToWire(lookup.Target) };
                 break;
-            case AskNeighbours:
-                wire.AskNeighbours = Nothing;
+            case NeighborsRequest:
+                wire.AskNeighbours = EmptyMessage;
                 break;
-            case Notify notify:
+            case NotifyRequest notify:
                 wire.Notify = new Wire.Notify { RangeStart = ToWire(notify.RangeStart), IsJoining = notify.IsJoining };
                 break;
-            case Leaving leaving:
+            case LeaveRequest leaving:
                 wire.Leaving = new Wire.Leaving
                 {
-                    Predecessor = Maybe(leaving.Predecessor),
+                    Predecessor = ToWireOrNull(leaving.Predecessor),
                     RangeStart = ToWire(leaving.RangeStart),
                     ConfirmedStart = ToWire(leaving.ConfirmedStart),
                     Successors = { leaving.Successors.Select(ToWire) },
                     Contacts = { leaving.Contacts.Select(ToWire) },
                 };
                 break;
-            case Hold hold:
-                wire.Hold = new Wire.Hold { Entries = { hold.Entries.Select(ToWire) }, IsHandover = hold.IsHandover };
-                if (hold.ChargeFrom is { } from)
+            case StoreRequest store:
+                wire.Hold = new Wire.Hold { Entries = { store.Entries.Select(ToWire) }, IsHandover = store.IsHandover };
+                if (store.ReplicaRangeStart is { } from)
                 {
                     wire.Hold.ChargeFrom = ToWire(from);
                 }
 
                 break;
-            case Fetch fetch:
+            case FetchRequest fetch:
                 wire.Fetch = new Wire.Fetch { Names = { fetch.Names.Select(ToWire) } };
                 break;
-            case FetchRange fetch:
+            case FetchRangeRequest fetch:
                 wire.FetchRange = new Wire.FetchRange
                 {
                     From = ToWire(fetch.From),
@@ -151,75 +151,78 @@ internal static class RingCodec
                     After = fetch.After is { } after ? ToWire(after) : null,
                 };
                 break;
-            case Compare compare:
+            case CompareRequest compare:
                 wire.Compare = new Wire.Compare
                 {
                     From = ToWire(compare.From),
                     To = ToWire(compare.To),
-                    Parts = { compare.Parts.Select(part => new Wire.Digest { Count = part.Count, Sum = part.Sum }) },
-                    IsCharge = compare.IsCharge,
+                    Parts =
+                    {
+                        compare.Digests.Select(part => new Wire.Digest { Count = part.Count, Sum = part.HashSum }),
+                    },
+                    IsCharge = compare.AssignsReplica,
                 };
                 break;
             default:
-                throw Unknown(question);
+                throw CreateUnknownMessageError(request);
         }
     }
 
-    private static void Encode(Reply reply, Wire.Envelope wire)
+    private static void Encode(RingResponse response, Wire.Envelope wire)
     {
-        switch (reply)
+        switch (response)
         {
             case Pong:
-                wire.Pong = Nothing;
+                wire.Pong = EmptyMessage;
                 break;
-            case NotOnRing:
-                wire.NotOnRing = Nothing;
+            case NotOnRingResponse:
+                wire.NotOnRing = EmptyMessage;
                 break;
-            case Farewell:
-                wire.Farewell = Nothing;
+            case LeaveResponse:
+                wire.Farewell = EmptyMessage;
                 break;
-            case Step step:
+            case LookupStepResponse step:
                 wire.Step = new Wire.Step
                 {
-                    Owns = step.Owns,
-                    Predecessor = Maybe(step.Predecessor),
-                    Owners = { step.Owners.Select(ToWire) },
-                    Closer = { step.Closer.Select(ToWire) },
+                    Owns = step.OwnsTarget,
+                    Predecessor = ToWireOrNull(step.Predecessor),
+                    Owners = { step.OwnerCandidates.Select(ToWire) },
+                    Closer = { step.ClosestPrecedingNodes.Select(ToWire) },
                 };
                 break;
-            case Neighbours neighbours:
+            case NeighborsResponse neighbors:
                 wire.Neighbours = new Wire.Neighbours
                 {
-                    Predecessor = Maybe(neighbours.Predecessor),
-                    RangeStart = ToWire(neighbours.RangeStart),
-                    ConfirmedStart = ToWire(neighbours.ConfirmedStart),
-                    Successors = { neighbours.Successors.Select(ToWire) },
+                    Predecessor = ToWireOrNull(neighbors.Predecessor),
+                    RangeStart = ToWire(neighbors.RangeStart),
+                    ConfirmedStart = ToWire(neighbors.ConfirmedStart),
+                    Successors = { neighbors.Successors.Select(ToWire) },
                 };
                 break;
-            case Notified notified:
-                wire.Notified = new Wire.Notified { Predecessor = Maybe(notified.Predecessor) };
+            case NotifyResponse notified:
+                wire.Notified = new Wire.Notified { Predecessor = ToWireOrNull(notified.Predecessor) };
                 break;
-            case Held held:
+            case StoreResponse stored:
                 wire.Held = new Wire.Held
                 {
-                    Newer = { held.Newer.Select(ToWire) },
-                    RangeStart = ToWire(held.RangeStart),
-                    IsFull = held.IsFull,
-                    MustKeep = held.MustKeep,
+                    Newer = { stored.NewerEntries.Select(ToWire) },
+                    RangeStart = ToWire(stored.RangeStart),
+                    IsFull = stored.IsFull,
+                    MustKeep = stored.MustKeepCopies,
                 };
                 break;
-            case Fetched fetched:
+            case FetchResponse fetched:
                 wire.Fetched = new Wire.Fetched
                 {
                     Entries = { fetched.Entries.Select(ToWire) },
                     HasMore = fetched.HasMore,
                 };
                 break;
-            case Compared compared:
+            case CompareResponse compared:
                 wire.Compared = new Wire.Compared { Differences = { compared.Differences.Select(ToWire) } };
                 break;
             default:
-                throw Unknown(reply);
+                throw CreateUnknownMessageError(response);
         }
     }
 
@@ -230,10 +233,10 @@ internal static class RingCodec
             Origin = ToWire(operation.Origin),
             Kind = (Wire.OperationKind)(operation.Kind + 1),
             Key = operation.Key,
-            Place = ToWire(operation.Place),
-            Stamp = operation.Stamp,
-            IsAtOwner = operation.IsAtOwner,
-            IsRepeat = operation.IsRepeat,
+            Place = ToWire(operation.KeyId),
+            Stamp = operation.OperationId,
+            IsAtOwner = operation.IsAddressedToOwner,
+            IsRepeat = operation.IsRetry,
         };
         if (operation.Text is not null)
         {
@@ -248,13 +251,13 @@ internal static class RingCodec
         return wire;
     }
 
-    private static Wire.Outcome ToWire(Outcome outcome)
+    private static Wire.Outcome ToWire(OperationOutcome outcome)
     {
         var wire = new Wire.Outcome
         {
             Kind = (Wire.OutcomeKind)(outcome.Kind + 1),
-            Owner = Maybe(outcome.Owner),
-            Problem = outcome.Problem ?? "",
+            Owner = ToWireOrNull(outcome.Owner),
+            Problem = outcome.Error ?? "",
         };
         if (outcome.Text is not null)
         {
@@ -269,11 +272,11 @@ internal static class RingCodec
         return wire;
     }
 
-    private static Wire.NodeRef? Maybe(NodeRef? node) => node is null ? null : ToWire(node);
+    private static Wire.NodeRef? ToWireOrNull(NodeRef? node) => node is null ? null : ToWire(node);
 
     private static Wire.EntryName ToWire(EntryName name)
     {
-        var wire = new Wire.EntryName { Place = ToWire(name.Place) };
+        var wire = new Wire.EntryName { Place = ToWire(name.KeyId) };
         if (name.Key is not null)
         {
             wire.Key = name.Key;
@@ -283,16 +286,16 @@ internal static class RingCodec
     }
 
     private static Wire.EntryVersion ToWire(EntryVersion version) =>
-        new() { Counter = version.Counter, Stamp = version.Stamp };
+        new() { Counter = version.Counter, Stamp = version.OperationId };
 
-    private static Wire.Entry ToWire(Entry entry)
+    private static Wire.Entry ToWire(StoreEntry entry)
     {
         var wire = new Wire.Entry
         {
             Name = ToWire(entry.Name),
             Version = ToWire(entry.Version),
-            Earlier = { entry.Earlier },
-            AgeMs = (long)entry.Age.TotalMilliseconds,
+            Earlier = { entry.RecentOperationIds },
+            AgeMs = (long)entry.TombstoneAge.TotalMilliseconds,
         };
         if (entry.Text is not null)
         {
@@ -302,10 +305,10 @@ internal static class RingCodec
         return wire;
     }
 
-    private static Wire.Difference ToWire(Difference difference)
+    private static Wire.Difference ToWire(SubrangeDifference difference)
     {
-        var wire = new Wire.Difference { Part = difference.Part, IsTold = difference.Holds is not null };
-        foreach (var summary in difference.Holds ?? [])
+        var wire = new Wire.Difference { Part = difference.SubrangeIndex, IsTold = difference.Summaries is not null };
+        foreach (var summary in difference.Summaries ?? [])
         {
             wire.Holds.Add(new Wire.Summary { Name = ToWire(summary.Name), Version = ToWire(summary.Version) });
         }
@@ -316,99 +319,108 @@ internal static class RingCodec
     /// <summary>Reads one message; remembers whether something in it was wrong.</summary>
     private sealed class Decoder
     {
-        public bool Failed { get; private set; }
+        public bool HasFailed { get; private set; }
 
-        public RingMessage? Message(Wire.Envelope wire) =>
+        public RingMessage? ReadMessage(Wire.Envelope wire) =>
             wire.MessageCase switch
             {
                 Wire.Envelope.MessageOneofCase.Ping => new Ping(wire.Number),
                 Wire.Envelope.MessageOneofCase.Pong => new Pong(wire.Number),
-                Wire.Envelope.MessageOneofCase.NotOnRing => new NotOnRing(wire.Number),
-                Wire.Envelope.MessageOneofCase.AskStep => new AskStep(wire.Number, Id(wire.AskStep.Target)),
-                Wire.Envelope.MessageOneofCase.Step => new Step(
+                Wire.Envelope.MessageOneofCase.NotOnRing => new NotOnRingResponse(wire.Number),
+                Wire.Envelope.MessageOneofCase.AskStep => new LookupStepRequest(
+                    wire.Number,
+                    ReadId(wire.AskStep.Target)
+                ),
+                Wire.Envelope.MessageOneofCase.Step => new LookupStepResponse(
                     wire.Number,
                     wire.Step.Owns,
-                    Maybe(wire.Step.Predecessor),
-                    Nodes(wire.Step.Owners),
-                    Nodes(wire.Step.Closer)
+                    ReadOptionalNode(wire.Step.Predecessor),
+                    ReadNodes(wire.Step.Owners),
+                    ReadNodes(wire.Step.Closer)
                 ),
-                Wire.Envelope.MessageOneofCase.AskNeighbours => new AskNeighbours(wire.Number),
-                Wire.Envelope.MessageOneofCase.Neighbours => new Neighbours(
+                Wire.Envelope.MessageOneofCase.AskNeighbours => new NeighborsRequest(wire.Number),
+                Wire.Envelope.MessageOneofCase.Neighbours => new NeighborsResponse(
                     wire.Number,
-                    Maybe(wire.Neighbours.Predecessor),
-                    Id(wire.Neighbours.RangeStart),
-                    Id(wire.Neighbours.ConfirmedStart),
-                    Nodes(wire.Neighbours.Successors)
+                    ReadOptionalNode(wire.Neighbours.Predecessor),
+                    ReadId(wire.Neighbours.RangeStart),
+                    ReadId(wire.Neighbours.ConfirmedStart),
+                    ReadNodes(wire.Neighbours.Successors)
                 ),
-                Wire.Envelope.MessageOneofCase.Notify => new Notify(
+                Wire.Envelope.MessageOneofCase.Notify => new NotifyRequest(
                     wire.Number,
-                    Id(wire.Notify.RangeStart),
+                    ReadId(wire.Notify.RangeStart),
                     wire.Notify.IsJoining
                 ),
-                Wire.Envelope.MessageOneofCase.Notified => new Notified(wire.Number, Maybe(wire.Notified.Predecessor)),
-                Wire.Envelope.MessageOneofCase.LookBehind => new LookBehind(),
-                Wire.Envelope.MessageOneofCase.Leaving => new Leaving(
+                Wire.Envelope.MessageOneofCase.Notified => new NotifyResponse(
                     wire.Number,
-                    Maybe(wire.Leaving.Predecessor),
-                    Id(wire.Leaving.RangeStart),
-                    Id(wire.Leaving.ConfirmedStart),
-                    Nodes(wire.Leaving.Successors),
-                    Nodes(wire.Leaving.Contacts)
+                    ReadOptionalNode(wire.Notified.Predecessor)
                 ),
-                Wire.Envelope.MessageOneofCase.Farewell => new Farewell(wire.Number),
-                Wire.Envelope.MessageOneofCase.Operation => Operation(wire.Number, wire.Operation),
-                Wire.Envelope.MessageOneofCase.Outcome => Outcome(wire.Number, wire.Outcome),
-                _ => OfKeys(wire),
+                Wire.Envelope.MessageOneofCase.LookBehind => new SuccessorChangedMessage(),
+                Wire.Envelope.MessageOneofCase.Leaving => new LeaveRequest(
+                    wire.Number,
+                    ReadOptionalNode(wire.Leaving.Predecessor),
+                    ReadId(wire.Leaving.RangeStart),
+                    ReadId(wire.Leaving.ConfirmedStart),
+                    ReadNodes(wire.Leaving.Successors),
+                    ReadNodes(wire.Leaving.Contacts)
+                ),
+                Wire.Envelope.MessageOneofCase.Farewell => new LeaveResponse(wire.Number),
+                Wire.Envelope.MessageOneofCase.Operation => ReadOperation(wire.Number, wire.Operation),
+                Wire.Envelope.MessageOneofCase.Outcome => ReadOutcome(wire.Number, wire.Outcome),
+                _ => ReadStoreMessage(wire),
             };
 
-        private RingMessage? OfKeys(Wire.Envelope wire) =>
+        private RingMessage? ReadStoreMessage(Wire.Envelope wire) =>
             wire.MessageCase switch
             {
-                Wire.Envelope.MessageOneofCase.Hold => new Hold(
+                Wire.Envelope.MessageOneofCase.Hold => new StoreRequest(
                     wire.Number,
-                    Entries(wire.Hold.Entries),
-                    wire.Hold.HasChargeFrom ? Id(wire.Hold.ChargeFrom) : null,
+                    ReadEntries(wire.Hold.Entries),
+                    wire.Hold.HasChargeFrom ? ReadId(wire.Hold.ChargeFrom) : null,
                     wire.Hold.IsHandover
                 ),
-                Wire.Envelope.MessageOneofCase.Held => new Held(
+                Wire.Envelope.MessageOneofCase.Held => new StoreResponse(
                     wire.Number,
-                    Entries(wire.Held.Newer),
-                    Id(wire.Held.RangeStart),
+                    ReadEntries(wire.Held.Newer),
+                    ReadId(wire.Held.RangeStart),
                     wire.Held.IsFull,
                     wire.Held.MustKeep
                 ),
-                Wire.Envelope.MessageOneofCase.Fetch => new Fetch(wire.Number, List(wire.Fetch.Names, Name)),
-                Wire.Envelope.MessageOneofCase.FetchRange => new FetchRange(
+                Wire.Envelope.MessageOneofCase.Fetch => new FetchRequest(
                     wire.Number,
-                    Id(wire.FetchRange.From),
-                    Id(wire.FetchRange.To),
-                    wire.FetchRange.After is { } after ? Name(after) : null
+                    ReadList(wire.Fetch.Names, ReadName)
                 ),
-                Wire.Envelope.MessageOneofCase.Fetched => new Fetched(
+                Wire.Envelope.MessageOneofCase.FetchRange => new FetchRangeRequest(
                     wire.Number,
-                    Entries(wire.Fetched.Entries),
+                    ReadId(wire.FetchRange.From),
+                    ReadId(wire.FetchRange.To),
+                    wire.FetchRange.After is { } after ? ReadName(after) : null
+                ),
+                Wire.Envelope.MessageOneofCase.Fetched => new FetchResponse(
+                    wire.Number,
+                    ReadEntries(wire.Fetched.Entries),
                     wire.Fetched.HasMore
                 ),
-                Wire.Envelope.MessageOneofCase.Compare => new Compare(
+                Wire.Envelope.MessageOneofCase.Compare => new CompareRequest(
                     wire.Number,
-                    Id(wire.Compare.From),
-                    Id(wire.Compare.To),
-                    List(wire.Compare.Parts, part => new Digest(part.Count, part.Sum)),
+                    ReadId(wire.Compare.From),
+                    ReadId(wire.Compare.To),
+                    ReadList(wire.Compare.Parts, part => new RangeDigest(part.Count, part.Sum)),
                     wire.Compare.IsCharge
                 ),
-                Wire.Envelope.MessageOneofCase.Compared => new Compared(
+                Wire.Envelope.MessageOneofCase.Compared => new CompareResponse(
                     wire.Number,
-                    List(wire.Compared.Differences, Difference)
+                    ReadList(wire.Compared.Differences, ReadDifference)
                 ),
                 _ => null,
             };
 
-        private Operation? Operation(ulong number, Wire.Operation wire)
+        private Operation? ReadOperation(ulong requestId, Wire.Operation wire)
         {
-            var saves = wire.Kind is Wire.OperationKind.Save or Wire.OperationKind.Put;
+            var requiresText = wire.Kind is Wire.OperationKind.Save or Wire.OperationKind.Put;
             if (
                 wire.Kind is < Wire.OperationKind.Locate or > Wire.OperationKind.Remove
-                || saves != wire.HasText
+                || requiresText != wire.HasText
                 || ToNode(wire.Origin) is not { } origin
             )
             {
@@ -417,99 +429,106 @@ internal static class RingCodec
 
             return new Operation(
                 origin,
-                number,
+                requestId,
                 (OperationKind)(wire.Kind - 1),
                 wire.Key,
-                Id(wire.Place),
+                ReadId(wire.Place),
                 wire.HasText ? wire.Text : null,
                 wire.Stamp,
-                Nodes(wire.Path),
+                ReadNodes(wire.Path),
                 wire.IsAtOwner,
                 wire.IsRepeat
             );
         }
 
-        private Outcome? Outcome(ulong number, Wire.Outcome wire)
+        private OperationOutcome? ReadOutcome(ulong requestId, Wire.Outcome wire)
         {
-            var isKnown = wire.Kind is Wire.OutcomeKind.Done or Wire.OutcomeKind.Exists or Wire.OutcomeKind.Absent;
-            if (wire.Kind is < Wire.OutcomeKind.Done or > Wire.OutcomeKind.Unknown || (isKnown && wire.Owner is null))
+            var requiresOwner =
+                wire.Kind is Wire.OutcomeKind.Done or Wire.OutcomeKind.Exists or Wire.OutcomeKind.Absent;
+            if (
+                wire.Kind is < Wire.OutcomeKind.Done or > Wire.OutcomeKind.Unknown
+                || (requiresOwner && wire.Owner is null)
+            )
             {
                 return null;
             }
 
-            return new Outcome(
-                number,
+            return new OperationOutcome(
+                requestId,
                 (OutcomeKind)(wire.Kind - 1),
-                Maybe(wire.Owner),
+                ReadOptionalNode(wire.Owner),
                 wire.HasText ? wire.Text : null,
-                Nodes(wire.Path),
+                ReadNodes(wire.Path),
                 wire.Problem.Length == 0 ? null : wire.Problem
             );
         }
 
-        private Difference Difference(Wire.Difference wire) =>
+        private SubrangeDifference ReadDifference(Wire.Difference wire) =>
             new(
                 wire.Part,
                 wire.IsTold
-                    ? List(wire.Holds, summary => new Summary(Name(summary.Name), Version(summary.Version)))
+                    ? ReadList(wire.Holds, summary => new EntrySummary(
+                        ReadName(summary.Name),
+                        ReadVersion(summary.Version)
+                    ))
                     : null
             );
 
-        private List<Entry> Entries(RepeatedField<Wire.Entry> entries) =>
-            List(entries, entry => new Entry(
-                Name(entry.Name),
+        private List<StoreEntry> ReadEntries(RepeatedField<Wire.Entry> entries) =>
+            ReadList(entries, entry => new StoreEntry(
+                ReadName(entry.Name),
                 entry.HasText ? entry.Text : null,
-                Version(entry.Version),
-                [.. entry.Earlier.Take(Entry.MaxEarlier)]
+                ReadVersion(entry.Version),
+                [.. entry.Earlier.Take(StoreEntry.MaxRecentOperations)]
             )
             {
-                Age = TimeSpan.FromMilliseconds(Math.Clamp(entry.AgeMs, 0, MaxAgeMs)),
+                TombstoneAge = TimeSpan.FromMilliseconds(Math.Clamp(entry.AgeMs, 0, MaxTombstoneAgeMs)),
             });
 
-        private EntryName Name(Wire.EntryName? name)
+        private EntryName ReadName(Wire.EntryName? name)
         {
-            Failed |= name is null;
-            return name is null ? default : new EntryName(Id(name.Place), name.HasKey ? name.Key : null);
+            HasFailed |= name is null;
+            return name is null ? default : new EntryName(ReadId(name.Place), name.HasKey ? name.Key : null);
         }
 
-        private EntryVersion Version(Wire.EntryVersion? version)
+        private EntryVersion ReadVersion(Wire.EntryVersion? version)
         {
-            Failed |= version is null;
+            HasFailed |= version is null;
             return version is null ? default : new EntryVersion(version.Counter, version.Stamp);
         }
 
-        private RingId Id(ByteString bytes)
+        private RingId ReadId(ByteString bytes)
         {
-            Failed |= !TryRead(bytes, out var id);
+            HasFailed |= !TryReadId(bytes, out var id);
             return id;
         }
 
-        private NodeRef? Maybe(Wire.NodeRef? node)
+        private NodeRef? ReadOptionalNode(Wire.NodeRef? node)
         {
-            var read = ToNode(node);
-            Failed |= node is not null && read is null;
-            return read;
+            var decoded = ToNode(node);
+            HasFailed |= node is not null && decoded is null;
+            return decoded;
         }
 
-        private List<NodeRef> Nodes(RepeatedField<Wire.NodeRef> nodes) => List(nodes, Node);
+        private List<NodeRef> ReadNodes(RepeatedField<Wire.NodeRef> nodes) => ReadList(nodes, ReadNode);
 
-        private NodeRef Node(Wire.NodeRef node)
+        private NodeRef ReadNode(Wire.NodeRef node)
         {
-            var read = ToNode(node);
-            Failed |= read is null;
-            return read!;
+            var decoded = ToNode(node);
+            HasFailed |= decoded is null;
+            return decoded!;
         }
 
-        private List<TTo> List<TFrom, TTo>(RepeatedField<TFrom> from, Func<TFrom, TTo> read)
+        private List<TTo> ReadList<TFrom, TTo>(RepeatedField<TFrom> items, Func<TFrom, TTo> read)
         {
-            Failed |= from.Count > MaxList;
-            if (Failed)
+            HasFailed |= items.Count > MaxListLength;
+            if (HasFailed)
             {
                 return [];
             }
 
-            var list = new List<TTo>(from.Count);
-            foreach (var item in from)
+            var list = new List<TTo>(items.Count);
+            foreach (var item in items)
             {
                 list.Add(read(item));
             }

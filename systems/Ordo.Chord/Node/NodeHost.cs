@@ -22,35 +22,35 @@ internal sealed class NodeHost : IAsyncDisposable
     /// <summary>
     /// How many inputs may wait for the loop, some hundredths of a second's work; beyond it calls and streams wait.
     /// </summary>
-    private const int MaxInputs = 4096;
+    private const int MaxQueuedEvents = 4096;
 
     /// <summary>How many inputs are taken before their effects leave.</summary>
-    private const int MaxInputsPerTurn = 1024;
+    private const int MaxEventsPerStep = 1024;
 
     /// <summary>How long a join may fail before a word is said about it.</summary>
-    private static readonly TimeSpan PatienceWithJoins = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan JoinWarningDelay = TimeSpan.FromSeconds(2);
 
-    private readonly Channel<Input> _inputs = Channel.CreateBounded<Input>(
-        new BoundedChannelOptions(MaxInputs) { SingleReader = true, FullMode = BoundedChannelFullMode.Wait }
+    private readonly Channel<HostEvent> _events = Channel.CreateBounded<HostEvent>(
+        new BoundedChannelOptions(MaxQueuedEvents) { SingleReader = true, FullMode = BoundedChannelFullMode.Wait }
     );
-    private readonly Dictionary<(RingId Node, ulong Number), Submitted> _waiting = [];
-    private readonly Queue<Core.Envelope> _here = new();
+    private readonly Dictionary<(RingId Node, ulong RequestId), OperationSubmitted> _pendingOperations = [];
+    private readonly Queue<Core.Envelope> _localMessages = new();
     private readonly List<ChordNode> _nodes = [];
-    private readonly DepartedRanges _departed = new();
-    private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly DepartedNodeRanges _departedRanges = new();
+    private readonly TaskCompletionSource _completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _joined = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly TaskCompletionSource _gone = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly PeerLinks _links;
-    private readonly ClassicForwarder _classic;
+    private readonly TaskCompletionSource _left = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly PeerLinkPool _links;
+    private readonly ClassicForwarder _classicForwarder;
     private readonly TimeProvider _clock;
     private readonly ITimer _timer;
     private readonly Action<string> _print;
     private readonly Action<string> _warn;
-    private Task _running = Task.CompletedTask;
-    private Instant _timerDue = Instant.Forever;
+    private Task _runTask = Task.CompletedTask;
+    private Instant _timerDue = Instant.DistantFuture;
     private volatile bool _timerFired;
-    private string? _joinProblem;
-    private Instant? _joinsSince;
+    private string? _lastJoinError;
+    private Instant? _joinFailingSince;
 
     /// <summary>A host without nodes; <see cref="Start"/> gives it some.</summary>
     /// <param name="print">Gets the lines for standard output; it must not wait.</param>
@@ -68,9 +68,13 @@ internal sealed class NodeHost : IAsyncDisposable
         _clock = clock;
         _print = print;
         _warn = warn;
-        _links = new PeerLinks(RingName(options), lost => _ = PostAsync(new Lost(lost)), warn);
-        _classic = new ClassicForwarder(options, answer => _ = PostAsync(new Posted(answer)));
-        _timer = clock.CreateTimer(_ => Wake(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        _links = new PeerLinkPool(
+            GetRingName(options),
+            lostAddress => _ = PostAsync(new ConnectionLost(lostAddress)),
+            warn
+        );
+        _classicForwarder = new ClassicForwarder(options, envelope => _ = PostAsync(new EnvelopePosted(envelope)));
+        _timer = clock.CreateTimer(_ => OnTimer(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
     /// <summary>How the ring is kept. In a registry's ring it is known once an id is.</summary>
@@ -80,88 +84,96 @@ internal sealed class NodeHost : IAsyncDisposable
     public string Address { get; }
 
     /// <summary>Ends when the loop does: with what broke it, if something did.</summary>
-    public Task Ended => _ended.Task;
+    public Task Completion => _completion.Task;
 
     /// <summary>Ends when all nodes have come onto their ring; cancelled when the loop ends before.</summary>
-    public Task Joined => _joined.Task;
+    public Task JoinCompleted => _joined.Task;
 
     /// <summary>Ends when all nodes have left their ring in order; cancelled when the loop ends before.</summary>
-    public Task Gone => _gone.Task;
+    public Task LeaveCompleted => _left.Task;
 
     /// <summary>How many times the loop has turned.</summary>
-    public long Turns { get; private set; }
+    public long StepCount { get; private set; }
 
     /// <summary>How many links to other addresses are open.</summary>
-    public int OpenLinks => _links.Count;
+    public int OpenLinkCount => _links.Count;
 
     /// <summary>What a node says of its ring: only those of the same kind speak to each other.</summary>
-    public static string RingName(ChordOptions options) =>
-        $"{options.Space.Bits}/{(options.Space.Hash == KeyHash.Sha1 ? "sha1" : "adler32")}/{options.Replicas}";
+    public static string GetRingName(ChordOptions options) =>
+        $"{options.IdSpace.Bits}/{(options.IdSpace.Hash == KeyHashAlgorithm.Sha1 ? "sha1" : "adler32")}/{options.ReplicationFactor}";
 
     public void Start(IEnumerable<ChordNode> nodes)
     {
         _nodes.AddRange(nodes);
-        _running = Task.Run(RunAsync);
+        _runTask = Task.Run(RunAsync);
     }
 
     /// <summary>A client's operation.</summary>
     /// <exception cref="RpcException">UNAVAILABLE: the host has ended, and the operation was not begun.</exception>
-    public async Task<Outcome> SubmitAsync(OperationKind kind, string key, string? text, CancellationToken cancellation)
+    public async Task<OperationOutcome> SubmitAsync(
+        OperationKind kind,
+        string key,
+        string? text,
+        CancellationToken cancellation
+    )
     {
-        var done = new TaskCompletionSource<Outcome>(TaskCreationOptions.RunContinuationsAsynchronously);
-        await EnqueueAsync(new Submitted(kind, key, text, done), cancellation);
-        return await done.Task.WaitAsync(cancellation);
+        var completion = new TaskCompletionSource<OperationOutcome>(TaskCreationOptions.RunContinuationsAsynchronously);
+        await EnqueueAsync(new OperationSubmitted(kind, key, text, completion), cancellation);
+        return await completion.Task.WaitAsync(cancellation);
     }
 
     /// <summary>Something that needs the machines, done by the loop.</summary>
     /// <exception cref="RpcException">UNAVAILABLE: the host has ended, and nothing was done.</exception>
-    public async Task<T> CallAsync<T>(
-        Func<IReadOnlyList<ChordNode>, Instant, T> call,
+    public async Task<T> InvokeAsync<T>(
+        Func<IReadOnlyList<ChordNode>, Instant, T> action,
         CancellationToken cancellation = default
     )
     {
-        var done = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var completion = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
         await EnqueueAsync(
-            new Called(now => done.SetResult(call(_nodes, now)), () => done.SetException(HasEnded())),
+            new ActionPosted(
+                now => completion.SetResult(action(_nodes, now)),
+                () => completion.SetException(CreateStoppedError())
+            ),
             cancellation
         );
-        return await done.Task.WaitAsync(cancellation);
+        return await completion.Task.WaitAsync(cancellation);
     }
 
     /// <summary>
     /// Gives the one node of this host the place of its new id from a registry; what it held goes to its owners.
     /// </summary>
-    public Task MoveAsync(NodeRef place) =>
-        CallAsync(
+    public Task ChangeNodeIdAsync(NodeRef newSelf) =>
+        InvokeAsync(
             (_, now) =>
             {
-                var before = _nodes[0];
-                Dispatch(before);
-                EndWaiting();
+                var previous = _nodes[0];
+                DrainOutbox(previous);
+                FailPendingOperations();
                 var node = new ChordNode(
                     Options,
-                    place,
-                    new SeededRandom((ulong)place.Id.High ^ (ulong)now.Microseconds)
+                    newSelf,
+                    new SeededRandom((ulong)newSelf.Id.High ^ (ulong)now.Microseconds)
                 );
-                node.Take(now, [.. before.Store.All()]);
+                node.ImportEntries(now, [.. previous.Store.GetAll()]);
                 _nodes[0] = node;
                 return true;
             }
         );
 
     /// <summary>Gives the one node of this host the table of its registry.</summary>
-    public Task InstallAsync(
-        GivenTable table,
-        IReadOnlySet<string> classic,
-        IReadOnlyCollection<NodeRef> silent,
+    public Task ApplyRegistryTableAsync(
+        RegistryView table,
+        IReadOnlySet<string> classicAddresses,
+        IReadOnlyCollection<NodeRef> unreachable,
         CancellationToken cancellation
     ) =>
-        CallAsync(
+        InvokeAsync(
             (nodes, now) =>
             {
-                _departed.Follow(now, _classic.Table, _classic.Addresses, table);
-                _classic.Follow(table, classic);
-                nodes[0].Install(now, table.Predecessor, table.Others, classic, silent);
+                _departedRanges.OnTableChanged(now, _classicForwarder.Table, _classicForwarder.ClassicAddresses, table);
+                _classicForwarder.UpdateTable(table, classicAddresses);
+                nodes[0].ApplyRegistryTable(now, table.Predecessor, table.OtherNodes, classicAddresses, unreachable);
                 return true;
             },
             cancellation
@@ -173,23 +185,28 @@ internal sealed class NodeHost : IAsyncDisposable
     /// <returns>
     /// Whether the place had no text; null when no such node has left, and the key is an ordinary one.
     /// </returns>
-    public async Task<bool?> TakeFromDepartedAsync(string key, string text, CancellationToken cancellation)
+    public async Task<bool?> ImportFromDepartedNodeAsync(string key, string text, CancellationToken cancellation)
     {
         var isNumber =
             int.TryParse(key, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
-            && number < 1L << Math.Min(Options.Space.Bits, RingSpace.MaxClassicBits);
-        return isNumber && Options.TableIsGiven
-            ? await CallAsync(
+            && number < 1L << Math.Min(Options.IdSpace.Bits, IdSpace.MaxClassicBits);
+        return isNumber && Options.UsesRegistry
+            ? await InvokeAsync(
                 (nodes, now) =>
-                    TakeFromDeparted(nodes[0], now, new EntryName(Options.Space.FromNumber(number), null), text),
+                    ImportFromDepartedNode(
+                        nodes[0],
+                        now,
+                        new EntryName(Options.IdSpace.FromNumber(number), null),
+                        text
+                    ),
                 cancellation
             )
             : null;
     }
 
-    /// <summary>Begins to leave the ring; <see cref="Gone"/> says when it is done.</summary>
+    /// <summary>Begins to leave the ring; <see cref="LeaveCompleted"/> says when it is done.</summary>
     public Task LeaveAsync() =>
-        CallAsync(
+        InvokeAsync(
             (nodes, now) =>
             {
                 foreach (var node in nodes)
@@ -213,44 +230,44 @@ internal sealed class NodeHost : IAsyncDisposable
         CancellationToken cancellation
     )
     {
-        var taken = isLarge ? new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously) : null;
-        await EnqueueAsync(new Received(from, to, message, taken), cancellation);
-        if (taken is not null)
+        var processed = isLarge ? new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously) : null;
+        await EnqueueAsync(new MessageReceived(from, to, message, processed), cancellation);
+        if (processed is not null)
         {
-            await taken.Task.WaitAsync(cancellation);
+            await processed.Task.WaitAsync(cancellation);
         }
     }
 
     public async ValueTask DisposeAsync()
     {
-        _inputs.Writer.TryComplete();
-        await _running;
+        _events.Writer.TryComplete();
+        await _runTask;
         await _timer.DisposeAsync();
         await _links.DisposeAsync();
-        _classic.Dispose();
+        _classicForwarder.Dispose();
     }
 
-    private static RpcException HasEnded() =>
+    private static RpcException CreateStoppedError() =>
         new(new Status(StatusCode.Unavailable, "this node is ending: ask another one"));
 
-    private async ValueTask EnqueueAsync(Input input, CancellationToken cancellation)
+    private async ValueTask EnqueueAsync(HostEvent hostEvent, CancellationToken cancellation)
     {
         try
         {
-            await _inputs.Writer.WriteAsync(input, cancellation);
+            await _events.Writer.WriteAsync(hostEvent, cancellation);
         }
         catch (ChannelClosedException)
         {
-            throw HasEnded();
+            throw CreateStoppedError();
         }
     }
 
     /// <summary>Has the loop take something that nobody waits for.</summary>
-    private async Task PostAsync(Input input)
+    private async Task PostAsync(HostEvent hostEvent)
     {
         try
         {
-            await _inputs.Writer.WriteAsync(input);
+            await _events.Writer.WriteAsync(hostEvent);
         }
         catch (ChannelClosedException)
         {
@@ -258,10 +275,10 @@ internal sealed class NodeHost : IAsyncDisposable
         }
     }
 
-    private void Wake()
+    private void OnTimer()
     {
         _timerFired = true;
-        _inputs.Writer.TryWrite(Ticked.Instance); // Where there is no room the loop is awake.
+        _events.Writer.TryWrite(TimerFired.Instance); // Where there is no room the loop is awake.
     }
 
     private async Task RunAsync()
@@ -270,73 +287,84 @@ internal sealed class NodeHost : IAsyncDisposable
         {
             do
             {
-                Turn();
-            } while (await _inputs.Reader.WaitToReadAsync());
-            _ended.SetResult();
+                RunStep();
+            } while (await _events.Reader.WaitToReadAsync());
+            _completion.SetResult();
         }
-        catch (Exception broken)
+        catch (Exception exception)
         {
             // An invariant of the machine does not hold: nothing it says from now on may be believed, and the process
             // is to end with this.
-            _ended.SetException(broken);
+            _completion.SetException(exception);
         }
         finally
         {
-            _inputs.Writer.TryComplete();
-            Abandon();
+            _events.Writer.TryComplete();
+            AbandonPendingWork();
         }
     }
 
-    private bool? TakeFromDeparted(ChordNode node, Instant now, EntryName name, string text)
+    private bool? ImportFromDepartedNode(ChordNode node, Instant now, EntryName name, string text)
     {
-        if (!_departed.Covers(now, name.Place) || !node.Range.Owns(name.Place) || node.Standing != Standing.Member)
+        if (!_departedRanges.Covers(now, name.KeyId) || !node.Range.Owns(name.KeyId) || node.State != NodeState.Member)
         {
             return null;
         }
 
-        var before = node.Store.Find(name);
-        if (before is { IsRemoved: false })
+        var previous = node.Store.Find(name);
+        if (previous is { IsTombstone: false })
         {
             return false;
         }
 
-        PrintSave(OperationKind.Save, Options.Space.Show(name.Place));
-        node.Take(now, [Entry.After(before, name, text, (ulong)Random.Shared.NextInt64() | 1, node.Store.Forgotten)]);
+        PrintSave(OperationKind.PutIfAbsent, Options.IdSpace.Format(name.KeyId));
+        node.ImportEntries(
+            now,
+            [
+                StoreEntry.CreateNextVersion(
+                    previous,
+                    name,
+                    text,
+                    (ulong)Random.Shared.NextInt64() | 1,
+                    node.Store.MaxPurgedCounter
+                ),
+            ]
+        );
         return true;
     }
 
     /// <summary>Nobody waits for a loop that has ended.</summary>
-    private void Abandon()
+    private void AbandonPendingWork()
     {
         _joined.TrySetCanceled();
-        _gone.TrySetCanceled();
-        EndWaiting();
-        while (_inputs.Reader.TryRead(out var input))
+        _left.TrySetCanceled();
+        FailPendingOperations();
+        while (_events.Reader.TryRead(out var hostEvent))
         {
-            switch (input)
+            switch (hostEvent)
             {
-                case Received received:
-                    received.Taken?.SetResult();
+                case MessageReceived received:
+                    received.Processed?.SetResult();
                     break;
-                case Submitted submitted:
-                    submitted.Done.SetException(HasEnded());
+                case OperationSubmitted submitted:
+                    submitted.Completion.SetException(CreateStoppedError());
                     break;
-                case Called called:
-                    called.Abandon();
+                case ActionPosted posted:
+                    posted.OnAbandoned();
                     break;
             }
         }
     }
 
     /// <summary>Ends the operations that the machine will not end any more.</summary>
-    private void EndWaiting()
+    private void FailPendingOperations()
     {
-        foreach (var ((_, number), submitted) in _waiting)
+        foreach (var ((_, requestId), submitted) in _pendingOperations)
         {
             var isWrite = submitted.Kind.IsWrite();
-            submitted.Done.TrySetResult(
-                new Outcome(
-                    number,
+            submitted.Completion.TrySetResult(
+                new OperationOutcome(
+                    requestId,
                     OutcomeKind.Unknown,
                     null,
                     null,
@@ -346,18 +374,18 @@ internal sealed class NodeHost : IAsyncDisposable
             );
         }
 
-        _waiting.Clear();
+        _pendingOperations.Clear();
     }
 
-    private void Turn()
+    private void RunStep()
     {
         var now = Now();
-        Turns++;
-        for (var taken = 0; taken < MaxInputsPerTurn && _inputs.Reader.TryRead(out var input); taken++)
+        StepCount++;
+        for (var count = 0; count < MaxEventsPerStep && _events.Reader.TryRead(out var hostEvent); count++)
         {
             // What waited here while the process stood still is judged by the time at which it is taken up.
             now = Now();
-            Take(input, now);
+            HandleEvent(hostEvent, now);
         }
 
         foreach (var node in _nodes)
@@ -368,98 +396,98 @@ internal sealed class NodeHost : IAsyncDisposable
             }
         }
 
-        Dispatch(now);
+        DrainOutboxes(now);
         SetTimer(now);
-        Tell();
+        UpdateJoinAndLeaveStatus();
     }
 
     /// <summary>
     /// A ring in motion sends a node away once or twice, which is nobody's concern; what lasts is told, once.
     /// </summary>
-    private void TellProblem(string problem)
+    private void ReportJoinError(string error)
     {
-        _joinsSince ??= Now();
-        if (problem != _joinProblem && Now() - _joinsSince.Value > PatienceWithJoins)
+        _joinFailingSince ??= Now();
+        if (error != _lastJoinError && Now() - _joinFailingSince.Value > JoinWarningDelay)
         {
-            _joinProblem = problem;
-            _warn($"not on the ring yet: {problem}; trying again");
+            _lastJoinError = error;
+            _warn($"not on the ring yet: {error}; trying again");
         }
     }
 
     /// <summary>Tells those who wait for all nodes to have come or gone, and what keeps them from coming.</summary>
-    private void Tell()
+    private void UpdateJoinAndLeaveStatus()
     {
         if (!_joined.Task.IsCompleted)
         {
-            if (_nodes.TrueForAll(node => node.Standing == Standing.Member))
+            if (_nodes.TrueForAll(node => node.State == NodeState.Member))
             {
                 _joined.SetResult();
             }
-            else if (_nodes.Find(node => node.JoinProblem is not null)?.JoinProblem is { } problem)
+            else if (_nodes.Find(node => node.JoinError is not null)?.JoinError is { } error)
             {
-                TellProblem(problem);
+                ReportJoinError(error);
             }
         }
 
-        if (!_gone.Task.IsCompleted && _nodes.TrueForAll(node => node.Standing == Standing.Gone))
+        if (!_left.Task.IsCompleted && _nodes.TrueForAll(node => node.State == NodeState.Left))
         {
-            _gone.SetResult();
+            _left.SetResult();
         }
     }
 
-    private void Take(Input input, Instant now)
+    private void HandleEvent(HostEvent hostEvent, Instant now)
     {
-        switch (input)
+        switch (hostEvent)
         {
-            case Received received:
+            case MessageReceived received:
                 PrintSave((received.Message as Operation)?.Kind, (received.Message as Operation)?.Key);
-                Deliver(received.From, received.To, received.Message, now);
-                received.Taken?.SetResult();
+                DispatchMessage(received.From, received.To, received.Message, now);
+                received.Processed?.SetResult();
                 break;
-            case Submitted submitted:
+            case OperationSubmitted submitted:
                 PrintSave(submitted.Kind, submitted.Key);
                 Submit(submitted, now);
                 break;
-            case Posted { Envelope: var answer }:
+            case EnvelopePosted { Envelope: var envelope }:
                 // Another node takes from this one what this one says in its own name.
-                Send(answer.To.Address == Address ? answer : answer with { From = _nodes[0].Self });
+                Send(envelope.To.Address == Address ? envelope : envelope with { From = _nodes[0].Self });
                 break;
-            case Lost lost:
+            case ConnectionLost lost:
                 foreach (var node in _nodes)
                 {
-                    node.Lose(now, lost.Address);
+                    node.OnConnectionLost(now, lost.Address);
                 }
 
                 break;
-            case Called called:
-                called.Action(now);
+            case ActionPosted posted:
+                posted.Action(now);
                 break;
         }
     }
 
-    private void Submit(Submitted submitted, Instant now)
+    private void Submit(OperationSubmitted submitted, Instant now)
     {
-        var node = NearestTo(Options.Space.PlaceOf(submitted.Key));
-        var number = node.Submit(now, submitted.Kind, submitted.Key, submitted.Text);
-        _waiting.Add((node.Self.Id, number), submitted);
+        var node = FindClosestPrecedingNode(Options.IdSpace.HashKey(submitted.Key));
+        var requestId = node.Submit(now, submitted.Kind, submitted.Key, submitted.Text);
+        _pendingOperations.Add((node.Self.Id, requestId), submitted);
     }
 
     /// <summary>Each node that a request to save passes says so.</summary>
     private void PrintSave(OperationKind? kind, string? key)
     {
-        if (kind is OperationKind.Save or OperationKind.Put)
+        if (kind is OperationKind.PutIfAbsent or OperationKind.Put)
         {
-            _print($"Save id {PlainLine.Of(key!)}");
+            _print($"Save id {LineSanitizer.Sanitize(key!)}");
         }
     }
 
     /// <summary>The node of this host that lies nearest before a place.</summary>
-    private ChordNode NearestTo(RingId place)
+    private ChordNode FindClosestPrecedingNode(RingId id)
     {
         var nearest = _nodes[0];
         foreach (var node in _nodes)
         {
-            if (place - node.Self.Id < place - nearest.Self.Id)
+            if (id - node.Self.Id < id - nearest.Self.Id)
             {
                 nearest = node;
             }
@@ -468,17 +496,17 @@ internal sealed class NodeHost : IAsyncDisposable
         return nearest;
     }
 
-    private void Deliver(NodeRef from, RingId to, RingMessage message, Instant now)
+    private void DispatchMessage(NodeRef from, RingId to, RingMessage message, Instant now)
     {
-        if (ReceiverOf(to, message) is { } node)
+        if (FindReceiver(to, message) is { } node)
         {
             node.Receive(now, from, message);
             return;
         }
 
-        if (message is Question question)
+        if (message is RingRequest request)
         {
-            Send(new Core.Envelope(new NodeRef(to, Address), from, new NotOnRing(question.Number)));
+            Send(new Core.Envelope(new NodeRef(to, Address), from, new NotOnRingResponse(request.RequestId)));
         }
     }
 
@@ -486,33 +514,33 @@ internal sealed class NodeHost : IAsyncDisposable
     /// The node that a message is for; place zero, if no node's own, is any on the ring, for who knows only the
     /// address.
     /// </summary>
-    private ChordNode? ReceiverOf(RingId to, RingMessage message)
+    private ChordNode? FindReceiver(RingId to, RingMessage message)
     {
         var exact = _nodes.Find(node => node.Self.Id == to);
-        var meansAny = to == RingId.Zero && message is Question && exact is not { Standing: Standing.Member };
-        return meansAny ? _nodes.Find(node => node.Standing == Standing.Member) ?? exact : exact;
+        var acceptsAnyNode = to == RingId.Zero && message is RingRequest && exact is not { State: NodeState.Member };
+        return acceptsAnyNode ? _nodes.Find(node => node.State == NodeState.Member) ?? exact : exact;
     }
 
     /// <summary>
     /// Takes the effects of all nodes, until there are none: nodes of one host speak to each other here.
     /// </summary>
-    private void Dispatch(Instant now)
+    private void DrainOutboxes(Instant now)
     {
         do
         {
-            while (_here.TryDequeue(out var envelope))
+            while (_localMessages.TryDequeue(out var envelope))
             {
-                Deliver(envelope.From, envelope.To.Id, envelope.Message, now);
+                DispatchMessage(envelope.From, envelope.To.Id, envelope.Message, now);
             }
 
             foreach (var node in _nodes)
             {
-                Dispatch(node);
+                DrainOutbox(node);
             }
-        } while (_here.Count > 0);
+        } while (_localMessages.Count > 0);
     }
 
-    private void Dispatch(ChordNode node)
+    private void DrainOutbox(ChordNode node)
     {
         foreach (var envelope in node.Outbox.Messages)
         {
@@ -521,9 +549,9 @@ internal sealed class NodeHost : IAsyncDisposable
 
         foreach (var outcome in node.Outbox.Outcomes)
         {
-            if (_waiting.Remove((node.Self.Id, outcome.Number), out var submitted))
+            if (_pendingOperations.Remove((node.Self.Id, outcome.RequestId), out var submitted))
             {
-                submitted.Done.TrySetResult(outcome);
+                submitted.Completion.TrySetResult(outcome);
             }
         }
 
@@ -534,11 +562,11 @@ internal sealed class NodeHost : IAsyncDisposable
     {
         if (envelope.To.Address == Address)
         {
-            _here.Enqueue(envelope);
+            _localMessages.Enqueue(envelope);
         }
-        else if (_classic.Addresses.Contains(envelope.To.Address))
+        else if (_classicForwarder.ClassicAddresses.Contains(envelope.To.Address))
         {
-            _classic.Forward(envelope);
+            _classicForwarder.Forward(envelope);
         }
         else
         {
@@ -548,7 +576,7 @@ internal sealed class NodeHost : IAsyncDisposable
 
     private void SetTimer(Instant now)
     {
-        var due = Instant.Forever;
+        var due = Instant.DistantFuture;
         foreach (var node in _nodes)
         {
             due = Instant.Min(due, node.NextTick);
@@ -560,7 +588,7 @@ internal sealed class NodeHost : IAsyncDisposable
             (_timerDue, _timerFired) = (due, false);
             var delay =
                 TimeSpan.FromMicroseconds(Math.Max(0, (due - now).TotalMicroseconds)) + TimeSpan.FromMilliseconds(1);
-            _timer.Change(due == Instant.Forever ? Timeout.InfiniteTimeSpan : delay, Timeout.InfiniteTimeSpan);
+            _timer.Change(due == Instant.DistantFuture ? Timeout.InfiniteTimeSpan : delay, Timeout.InfiniteTimeSpan);
         }
     }
 

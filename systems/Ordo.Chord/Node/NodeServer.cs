@@ -30,36 +30,38 @@ internal sealed class NodeServer : IAsyncDisposable
     private readonly TaskCompletionSource<NodeHost> _started = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource<NodeHost> _ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly CancellationTokenSource _stop = new();
-    private readonly ServerPorts _port;
-    private readonly PeerKinds _kinds;
-    private readonly RegistryLink? _registry;
+    private readonly KestrelHost _grpcHost;
+    private readonly PeerProtocolDetector _peerDetector;
+    private readonly RegistryClient? _registry;
     private NodeHost? _host;
-    private Task _following = Task.CompletedTask;
-    private RingWalk? _walk;
-    private ServerPorts? _page;
+    private Task _registryPollTask = Task.CompletedTask;
+    private RingCrawler? _crawler;
+    private KestrelHost? _webHost;
 
     private NodeServer(NodeServerOptions options, TextWriter output, Action<string> warn)
     {
         _options = options;
         _warn = warn;
-        _kinds = new PeerKinds(options.TimeProvider);
-        _registry = options.Registry is { } registry ? new RegistryLink(registry, options.Address, _kinds, warn) : null;
-        _port = ChordPort.At(options.Address);
-        _port.Add(new ClassicFace(_ready.Task, RefreshAsync), ChordPort.MaxMessageBytes);
-        _port.Add(new NodeFacade(_ready.Task), ChordPort.MaxMessageBytes);
-        _port.Add(new ChordFace(_ready.Task), ChordPort.MaxMessageBytes);
-        _port.Add(new RingFace(_started.Task, _port.Stopping), ChordPort.MaxMessageBytes);
+        _peerDetector = new PeerProtocolDetector(options.TimeProvider);
+        _registry = options.RegistryAddress is { } registry
+            ? new RegistryClient(registry, options.Address, _peerDetector, warn)
+            : null;
+        _grpcHost = ChordListener.Create(options.Address);
+        _grpcHost.AddGrpcService(new ClassicNodeService(_ready.Task, RefreshTableAsync), ChordListener.MaxMessageBytes);
+        _grpcHost.AddGrpcService(new NodeFacadeService(_ready.Task), ChordListener.MaxMessageBytes);
+        _grpcHost.AddGrpcService(new ChordService(_ready.Task), ChordListener.MaxMessageBytes);
+        _grpcHost.AddGrpcService(new RingService(_started.Task, _grpcHost.Stopping), ChordListener.MaxMessageBytes);
         _printer = new LinePrinter(output);
     }
 
     public NodeHost Host => _host!;
 
     /// <summary>Ends when the node cannot go on.</summary>
-    public Task Ended => Host.Ended;
+    public Task Completion => Host.Completion;
 
     /// <summary>Listens, comes onto the ring, and says so on the output.</summary>
     /// <param name="output">Receives the console lines of the node.</param>
-    /// <exception cref="PortException">The port cannot be listened on.</exception>
+    /// <exception cref="ListenException">The port cannot be listened on.</exception>
     /// <exception cref="CommandException">The node to join can never be joined.</exception>
     /// <exception cref="RpcException">The registry does not answer or has no place.</exception>
     public static async Task<NodeServer> StartAsync(
@@ -69,7 +71,7 @@ internal sealed class NodeServer : IAsyncDisposable
         CancellationToken cancellation
     )
     {
-        if (options.Join == options.Address || options.Registry == options.Address)
+        if (options.SeedAddress == options.Address || options.RegistryAddress == options.Address)
         {
             throw new CommandException(
                 $"{options.Address} is the node's own address, and it would come onto a ring through itself: name another node or a registry."
@@ -81,9 +83,9 @@ internal sealed class NodeServer : IAsyncDisposable
         {
             // In reach before the ring leads anybody here, and with all ports before it takes over anything; calls wait
             // for its place.
-            await server._port.StartAsync(cancellation);
-            await server.OpenPageAsync(cancellation);
-            await server.EnterAsync(cancellation);
+            await server._grpcHost.StartAsync(cancellation);
+            await server.StartWebHostAsync(cancellation);
+            await server.JoinAsync(cancellation);
             return server;
         }
         catch
@@ -98,7 +100,7 @@ internal sealed class NodeServer : IAsyncDisposable
     public async Task LeaveAsync()
     {
         await _stop.CancelAsync();
-        await _following;
+        await _registryPollTask;
         if (_registry is not null)
         {
             // A node that registered since the last poll may be the only one that stays.
@@ -106,23 +108,23 @@ internal sealed class NodeServer : IAsyncDisposable
         }
 
         await Host.LeaveAsync();
-        await await Task.WhenAny(Host.Ended, Host.Gone);
-        var problem = await Host.CallAsync(
-            (nodes, _) => nodes.Select(node => node.LeaveProblem).FirstOrDefault(problem => problem is not null)
+        await await Task.WhenAny(Host.Completion, Host.LeaveCompleted);
+        var error = await Host.InvokeAsync(
+            (nodes, _) => nodes.Select(node => node.LeaveError).FirstOrDefault(error => error is not null)
         );
         if (_registry is not null)
         {
             await _registry.DeregisterAsync();
-            problem ??= await new RangeHandover(Host, _kinds, _warn).HandOverAsync();
+            error ??= await new ClassicKeyHandover(Host, _peerDetector, _warn).HandOverAsync();
         }
 
         await Task.Delay(LingerTime);
-        await _port.StopAsync();
-        _printer.Print(ClassicTexts.ShuttingDown);
-        if (problem is not null)
+        await _grpcHost.StopAsync();
+        _printer.Print(ClassicMessages.ShuttingDown);
+        if (error is not null)
         {
             throw new CommandException(
-                $"could not hand over this node's keys: {problem}. "
+                $"could not hand over this node's keys: {error}. "
                     + "Keys without a copy on another node are lost; save them again."
             );
         }
@@ -130,98 +132,101 @@ internal sealed class NodeServer : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        _started.TrySetException(IsEnding());
-        _ready.TrySetException(IsEnding());
+        _started.TrySetException(CreateStoppingError());
+        _ready.TrySetException(CreateStoppingError());
         await _stop.CancelAsync();
-        await _following;
-        await (_page?.DisposeAsync() ?? ValueTask.CompletedTask);
-        _walk?.Dispose();
-        await _port.StopAsync();
-        await _port.DisposeAsync();
+        await _registryPollTask;
+        await (_webHost?.DisposeAsync() ?? ValueTask.CompletedTask);
+        _crawler?.Dispose();
+        await _grpcHost.StopAsync();
+        await _grpcHost.DisposeAsync();
         await (_host?.DisposeAsync() ?? ValueTask.CompletedTask);
         _registry?.Dispose();
         await _printer.DisposeAsync();
         _stop.Dispose();
     }
 
-    private static RpcException IsEnding() =>
+    private static RpcException CreateStoppingError() =>
         new(new Status(StatusCode.Unavailable, "this node is ending: ask another one"));
 
-    private async Task OpenPageAsync(CancellationToken cancellation)
+    private async Task StartWebHostAsync(CancellationToken cancellation)
     {
         if (_options.WebPort is { } port)
         {
-            _walk = new RingWalk(_options.Address);
+            _crawler = new RingCrawler(_options.Address);
             var address = _options.Address with { Port = port };
-            _page = new ServerPorts { HostName = address.Host };
-            _page.Limit(WebFace.Allow);
-            _page.ListenWeb(ServerPorts.Resolve(address), $"{address}, the port of the page,");
-            _page.Map(app => app.MapRingPages(_walk, _options.TimeProvider));
-            await _page.StartAsync(cancellation);
+            _webHost = new KestrelHost { HostName = address.Host };
+            _webHost.ConfigureLimits(WebEndpoints.ConfigureLimits);
+            _webHost.ListenHttp(KestrelHost.ResolveEndPoint(address), $"{address}, the port of the page,");
+            _webHost.MapRoutes(app => app.MapRingPages(_crawler, _options.TimeProvider));
+            await _webHost.StartAsync(cancellation);
         }
     }
 
-    private async Task EnterAsync(CancellationToken cancellation)
+    private async Task JoinAsync(CancellationToken cancellation)
     {
         if (_registry is null)
         {
-            await EnterRingAsync(cancellation);
+            await JoinWithoutRegistryAsync(cancellation);
         }
         else
         {
-            await EnterTableAsync(_registry, cancellation);
+            await JoinWithRegistryAsync(_registry, cancellation);
         }
 
         _ready.SetResult(Host);
-        _printer.Print(await Host.CallAsync((nodes, _) => LineOf(nodes[0]), cancellation));
+        _printer.Print(await Host.InvokeAsync((nodes, _) => FormatStatusLine(nodes[0]), cancellation));
     }
 
-    private async Task EnterRingAsync(CancellationToken cancellation)
+    private async Task JoinWithoutRegistryAsync(CancellationToken cancellation)
     {
-        var chord = _options.ToChord(new RingSpace(_options.Bits, KeyHash.Sha1));
-        var through = _options.Join is { } other
-            ? await RingDoor.FindAsync(other, NodeHost.RingName(chord), _warn, cancellation)
+        var chordOptions = _options.ToChordOptions(new IdSpace(_options.IdBits, KeyHashAlgorithm.Sha1));
+        var seed = _options.SeedAddress is { } other
+            ? await SeedResolver.ResolveAsync(other, NodeHost.GetRingName(chordOptions), _warn, cancellation)
             : null;
-        var places = await FreePlaces.FindAsync(
-            chord.Space,
+        var ids = await NodeIdAllocator.AllocateAsync(
+            chordOptions.IdSpace,
             _options.Address,
             _options.VirtualNodes,
-            _options.Join,
+            _options.SeedAddress,
             cancellation
         );
-        var nodes = places.ConvertAll(place => NewNode(chord, place));
-        var host = StartHost(chord, nodes);
+        var nodes = ids.ConvertAll(id => CreateNode(chordOptions, id));
+        var host = StartHost(chordOptions, nodes);
         _started.SetResult(host);
-        await host.CallAsync(
+        await host.InvokeAsync(
             (_, now) =>
             {
                 foreach (var node in nodes)
                 {
-                    Enter(node, now, node == nodes[0] ? through : through ?? nodes[0].Self);
+                    CreateOrJoin(node, now, node == nodes[0] ? seed : seed ?? nodes[0].Self);
                 }
 
                 return true;
             },
             cancellation
         );
-        await JoinedAsync(host, cancellation);
+        await WaitUntilJoinedAsync(host, cancellation);
     }
 
-    private async Task EnterTableAsync(RegistryLink registry, CancellationToken cancellation)
+    private async Task JoinWithRegistryAsync(RegistryClient registry, CancellationToken cancellation)
     {
         var bits = await registry.RegisterAsync(cancellation);
         try
         {
-            var chord = _options.ToChord(new RingSpace(bits, KeyHash.Adler32));
-            var host = StartHost(chord, [NewNode(chord, chord.Space.FromNumber(registry.Id))]);
+            var chordOptions = _options.ToChordOptions(new IdSpace(bits, KeyHashAlgorithm.Adler32));
+            var host = StartHost(
+                chordOptions,
+                [CreateNode(chordOptions, chordOptions.IdSpace.FromNumber(registry.NodeId))]
+            );
             await registry.RefreshAsync(host, null, cancellation);
 
             // Others see it in the table already. What they say waits until it has its place: a node that says it has
             // none is not asked again for a while.
             _started.SetResult(host);
-            _following = registry.FollowAsync(host, _stop.Token);
-            await JoinedAsync(host, cancellation);
-            await new RangeHandover(host, _kinds, _warn).TakeOverAsync(cancellation);
+            _registryPollTask = registry.PollAsync(host, _stop.Token);
+            await WaitUntilJoinedAsync(host, cancellation);
+            await new ClassicKeyHandover(host, _peerDetector, _warn).TakeOverAsync(cancellation);
         }
         catch (OperationCanceledException)
         {
@@ -232,41 +237,41 @@ internal sealed class NodeServer : IAsyncDisposable
     }
 
     /// <summary>Waits until all nodes are on the ring, or the loop is broken.</summary>
-    private static async Task JoinedAsync(NodeHost host, CancellationToken cancellation) =>
-        await await Task.WhenAny(host.Joined, host.Ended).WaitAsync(cancellation);
+    private static async Task WaitUntilJoinedAsync(NodeHost host, CancellationToken cancellation) =>
+        await await Task.WhenAny(host.JoinCompleted, host.Completion).WaitAsync(cancellation);
 
-    private static void Enter(ChordNode node, Instant now, NodeRef? through)
+    private static void CreateOrJoin(ChordNode node, Instant now, NodeRef? seed)
     {
-        if (through is null)
+        if (seed is null)
         {
             node.Create(now);
         }
         else
         {
-            node.Join(now, through);
+            node.Join(now, seed);
         }
     }
 
-    private NodeHost StartHost(ChordOptions chord, IReadOnlyList<ChordNode> nodes)
+    private NodeHost StartHost(ChordOptions chordOptions, IReadOnlyList<ChordNode> nodes)
     {
-        _host = new NodeHost(chord, _options.Address, _options.TimeProvider, _printer.Print, _warn);
+        _host = new NodeHost(chordOptions, _options.Address, _options.TimeProvider, _printer.Print, _warn);
         _host.Start(nodes);
         return _host;
     }
 
-    private ChordNode NewNode(ChordOptions chord, RingId id) =>
+    private ChordNode CreateNode(ChordOptions chordOptions, RingId id) =>
         new(
-            chord,
+            chordOptions,
             new NodeRef(id, _options.Address.ToString()),
             new SeededRandom(BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong))))
         );
 
-    private Task RefreshAsync(int asked, CancellationToken cancellation) =>
-        _registry?.RefreshAsync(Host, asked, cancellation) ?? Task.CompletedTask;
+    private Task RefreshTableAsync(int requestedId, CancellationToken cancellation) =>
+        _registry?.RefreshAsync(Host, requestedId, cancellation) ?? Task.CompletedTask;
 
-    private static string LineOf(ChordNode node)
+    private static string FormatStatusLine(ChordNode node)
     {
-        var space = node.Options.Space;
-        return $"predecessor = {space.Show((node.Table.Predecessor ?? node.Self).Id)}, my id = {space.Show(node.Self.Id)}, successor = {space.Show(node.Table.Successor.Id)}";
+        var space = node.Options.IdSpace;
+        return $"predecessor = {space.Format((node.Table.Predecessor ?? node.Self).Id)}, my id = {space.Format(node.Self.Id)}, successor = {space.Format(node.Table.Successor.Id)}";
     }
 }

@@ -8,15 +8,15 @@ namespace Ordo.Chord.Node;
 internal sealed record NodeServerOptions(HostAndPort Address)
 {
     /// <summary>The registry that hands out places; null in a ring without one.</summary>
-    public HostAndPort? Registry { get; init; }
+    public HostAndPort? RegistryAddress { get; init; }
 
     /// <summary>A node of the ring to join; null begins a ring.</summary>
-    public HostAndPort? Join { get; init; }
+    public HostAndPort? SeedAddress { get; init; }
 
     /// <summary>m, in a ring without a registry: 1 to 160.</summary>
-    public int Bits { get; init; } = RingId.Bits;
+    public int IdBits { get; init; } = RingId.Bits;
 
-    public int Replicas { get; init; } = 3;
+    public int ReplicationFactor { get; init; } = 3;
 
     /// <summary>How many places the node has, in a ring without a registry.</summary>
     public int VirtualNodes { get; init; } = 1;
@@ -26,6 +26,6 @@ internal sealed record NodeServerOptions(HostAndPort Address)
 
     public TimeProvider TimeProvider { get; init; } = TimeProvider.System;
 
-    public ChordOptions ToChord(RingSpace space) =>
-        new(space) { Replicas = Replicas, TableIsGiven = Registry is not null };
+    public ChordOptions ToChordOptions(IdSpace space) =>
+        new(space) { ReplicationFactor = ReplicationFactor, UsesRegistry = RegistryAddress is not null };
 }

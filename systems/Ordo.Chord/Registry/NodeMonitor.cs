@@ -10,48 +10,48 @@ namespace Ordo.Chord.Registry;
 /// Asks the nodes of the table who they are and takes out the dead, as <see cref="FailureDetector"/> decides.
 /// </summary>
 internal sealed class NodeMonitor(
-    RegistryKeeper keeper,
+    RegistryTableManager tableManager,
     FailureDetectorOptions options,
     TimeProvider clock,
-    Action<string> tell
+    Action<string> log
 )
 {
     /// <summary>How often it is looked whose turn it is. It adds to the time until a dead node is noticed.</summary>
-    private static readonly TimeSpan LookInterval = TimeSpan.FromSeconds(0.05);
+    private static readonly TimeSpan TickInterval = TimeSpan.FromSeconds(0.05);
 
-    private readonly Lock _gate = new();
+    private readonly Lock _lock = new();
     private readonly FailureDetector _detector = new(options);
 
     // Touched by the loop alone, in which every probe begins.
-    private readonly Dictionary<string, ClassicPeer> _peers = new(StringComparer.Ordinal);
-    private RegistryTable? _peersOf;
+    private readonly Dictionary<string, ClassicClient> _peers = new(StringComparer.Ordinal);
+    private RegistryTable? _lastPrunedTable;
 
     /// <summary>Runs until it is cancelled.</summary>
     public async Task RunAsync(CancellationToken stop)
     {
-        using var timer = new PeriodicTimer(LookInterval, clock);
-        var underWay = new HashSet<Task>();
+        using var timer = new PeriodicTimer(TickInterval, clock);
+        var inFlight = new HashSet<Task>();
         try
         {
             do
             {
-                foreach (var ended in underWay.Where(task => task.IsCompleted).ToList())
+                foreach (var completed in inFlight.Where(task => task.IsCompleted).ToList())
                 {
-                    underWay.Remove(ended);
-                    await ended;
+                    inFlight.Remove(completed);
+                    await completed;
                 }
 
-                foreach (var node in TakeDue())
+                foreach (var node in StartDueProbes())
                 {
-                    underWay.Add(ProbeAsync(node, stop));
+                    inFlight.Add(CheckNodeAsync(node, stop));
                 }
 
-                ForgetPeers();
+                PruneUnusedPeers();
             } while (await timer.WaitForNextTickAsync(stop));
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
-            await Task.WhenAll(underWay);
+            await Task.WhenAll(inFlight);
         }
         finally
         {
@@ -61,46 +61,48 @@ internal sealed class NodeMonitor(
 
     /// <summary>Asks a node who it is.</summary>
     /// <exception cref="OperationCanceledException"><paramref name="stop"/> fired.</exception>
-    internal static async Task<ProbeOutcome> AskAsync(ClassicPeer peer, CancellationToken stop)
+    internal static async Task<ProbeOutcome> ProbeAsync(ClassicClient peer, CancellationToken stop)
     {
         try
         {
-            return new ProbeOutcome.Told((await peer.GetFingerTableAsync(stop)).Id);
+            return new ProbeOutcome.Identified((await peer.GetFingerTableAsync(stop)).Id);
         }
         catch (RpcException failure)
         {
             return failure.StatusCode switch
             {
-                StatusCode.DeadlineExceeded => new ProbeOutcome.Silent(),
-                StatusCode.Unavailable => new ProbeOutcome.Refused(),
-                _ => new ProbeOutcome.Answered(),
+                StatusCode.DeadlineExceeded => new ProbeOutcome.TimedOut(),
+                StatusCode.Unavailable => new ProbeOutcome.ConnectionFailed(),
+                _ => new ProbeOutcome.RespondedWithoutId(),
             };
         }
     }
 
-    private IReadOnlyList<RegisteredNode> TakeDue()
+    private IReadOnlyList<RegisteredNode> StartDueProbes()
     {
-        lock (_gate)
+        lock (_lock)
         {
-            _detector.Follow(keeper.Table, Now());
-            return _detector.TakeDue(Now());
+            _detector.UpdateTable(tableManager.Table, Now());
+            return _detector.StartDueProbes(Now());
         }
     }
 
-    private async Task ProbeAsync(RegisteredNode node, CancellationToken stop)
+    private async Task CheckNodeAsync(RegisteredNode node, CancellationToken stop)
     {
         try
         {
-            var outcome = PeerOf(node.Address) is { } peer ? await AskAsync(peer, stop) : new ProbeOutcome.Refused();
-            string? death;
-            lock (_gate)
+            var outcome = GetOrCreatePeer(node.Address) is { } peer
+                ? await ProbeAsync(peer, stop)
+                : new ProbeOutcome.ConnectionFailed();
+            string? deathReason;
+            lock (_lock)
             {
-                death = _detector.Conclude(node, outcome, Now());
+                deathReason = _detector.CompleteProbe(node, outcome, Now());
             }
 
-            if (death is not null && keeper.Remove(node))
+            if (deathReason is not null && tableManager.Remove(node))
             {
-                tell($"node {node.Id} at {node.Address} is out of the ring: {death}.");
+                log($"node {node.Id} at {node.Address} is out of the ring: {deathReason}.");
             }
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
@@ -109,28 +111,28 @@ internal sealed class NodeMonitor(
         }
         catch (IOException failure)
         {
-            tell($"node {node.Id} at {node.Address} is gone, and the table cannot be written: {failure.Message}.");
+            log($"node {node.Id} at {node.Address} is gone, and the table cannot be written: {failure.Message}.");
         }
     }
 
-    private ClassicPeer? PeerOf(string address)
+    private ClassicClient? GetOrCreatePeer(string address)
     {
-        if (_peers.TryGetValue(address, out var known))
+        if (_peers.TryGetValue(address, out var existing))
         {
-            return known;
+            return existing;
         }
 
         return HostAndPort.TryParse(address, out var parsed)
-            ? _peers[address] = new ClassicPeer(parsed, options.AnswerTimeout)
+            ? _peers[address] = new ClassicClient(parsed, options.ResponseTimeout)
             : null;
     }
 
-    private void ForgetPeers()
+    private void PruneUnusedPeers()
     {
-        var table = keeper.Table;
-        if (!ReferenceEquals(table, _peersOf))
+        var table = tableManager.Table;
+        if (!ReferenceEquals(table, _lastPrunedTable))
         {
-            _peersOf = table;
+            _lastPrunedTable = table;
             var needed = table.Nodes.Select(node => node.Address).ToHashSet(StringComparer.Ordinal);
             DisposePeers([.. _peers.Keys.Where(address => !needed.Contains(address))]);
         }

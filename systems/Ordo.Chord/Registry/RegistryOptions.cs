@@ -5,7 +5,7 @@ namespace Ordo.Chord.Registry;
 
 /// <summary>What a registry is told at its start.</summary>
 /// <param name="Bits">m: the ring has 2^m places; 1 to 31.</param>
-internal sealed record RegistryOptions(HostAndPort Address, int Bits, string Data)
+internal sealed record RegistryOptions(HostAndPort Address, int Bits, string DataDirectory)
 {
     /// <summary>
     /// Whether a table without living nodes is forgotten at the start, so that ids begin anew. Default false.
@@ -13,9 +13,9 @@ internal sealed record RegistryOptions(HostAndPort Address, int Bits, string Dat
     /// <remarks>
     /// The original registry starts empty. Otherwise, the table stays, and its dead nodes go one by one.
     /// </remarks>
-    public bool ForgetsDeadRing { get; init; }
+    public bool ResetIfAllNodesDead { get; init; }
 
-    public FailureDetectorOptions Detector { get; init; } = new();
+    public FailureDetectorOptions DetectorOptions { get; init; } = new();
 
     public TimeProvider TimeProvider { get; init; } = TimeProvider.System;
 }

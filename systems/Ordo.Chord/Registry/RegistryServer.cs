@@ -11,52 +11,52 @@ internal sealed class RegistryServer : IAsyncDisposable
     /// <summary>The longest request: a host name, a port, and room for what others add.</summary>
     private const int MaxRequestBytes = 4096;
 
-    private readonly ServerPorts _port;
-    private readonly StorageLock _lock;
+    private readonly KestrelHost _grpcHost;
+    private readonly StorageLock _directoryLock;
     private readonly CancellationTokenSource _stop = new();
-    private Task _monitoring = Task.CompletedTask;
+    private Task _monitorTask = Task.CompletedTask;
 
-    private RegistryServer(ServerPorts port, StorageLock held, RegistryKeeper keeper)
+    private RegistryServer(KestrelHost grpcHost, StorageLock directoryLock, RegistryTableManager tableManager)
     {
-        (_port, _lock) = (port, held);
-        Keeper = keeper;
+        (_grpcHost, _directoryLock) = (grpcHost, directoryLock);
+        TableManager = tableManager;
     }
 
     /// <summary>Completes when the registry has ended; with a failure when it could not go on.</summary>
-    public Task Ended => _monitoring;
+    public Task Completion => _monitorTask;
 
-    internal RegistryKeeper Keeper { get; }
+    internal RegistryTableManager TableManager { get; }
 
     /// <summary>Opens the directory, reads the table, and listens.</summary>
     /// <param name="print">Gets the lines for standard output, one by one. It must not wait for who reads them.</param>
     /// <exception cref="CommandException">The directory cannot be used, or its table is another ring's.</exception>
-    /// <exception cref="PortException">The port cannot be listened on.</exception>
+    /// <exception cref="ListenException">The port cannot be listened on.</exception>
     public static async Task<RegistryServer> StartAsync(
         RegistryOptions options,
         Action<string> print,
-        Action<string> tell
+        Action<string> log
     )
     {
-        var (disk, held) = TakeDirectory(options.Data);
-        ServerPorts? port = null;
+        var (disk, directoryLock) = LockDirectory(options.DataDirectory);
+        KestrelHost? grpcHost = null;
         try
         {
-            var file = new TableFile(disk);
-            var table = await TableOpening.OpenAsync(file, options, tell);
-            var keeper = new RegistryKeeper(table, file, print);
-            var monitor = new NodeMonitor(keeper, options.Detector, options.TimeProvider, tell);
-            port = ChordPort.At(options.Address);
-            port.Add(new RegistryFace(keeper), MaxRequestBytes);
-            port.Add(new RegistryFacade(keeper), MaxRequestBytes);
-            await port.StartAsync();
-            var server = new RegistryServer(port, held, keeper);
-            server._monitoring = monitor.RunAsync(server._stop.Token);
+            var file = new RegistryTableFile(disk);
+            var table = await RegistryTableLoader.LoadOrCreateAsync(file, options, log);
+            var tableManager = new RegistryTableManager(table, file, print);
+            var monitor = new NodeMonitor(tableManager, options.DetectorOptions, options.TimeProvider, log);
+            grpcHost = ChordListener.Create(options.Address);
+            grpcHost.AddGrpcService(new ClassicRegistryService(tableManager), MaxRequestBytes);
+            grpcHost.AddGrpcService(new RegistryFacadeService(tableManager), MaxRequestBytes);
+            await grpcHost.StartAsync();
+            var server = new RegistryServer(grpcHost, directoryLock, tableManager);
+            server._monitorTask = monitor.RunAsync(server._stop.Token);
             return server;
         }
         catch
         {
-            await (port?.DisposeAsync() ?? ValueTask.CompletedTask);
-            held.Dispose();
+            await (grpcHost?.DisposeAsync() ?? ValueTask.CompletedTask);
+            directoryLock.Dispose();
             throw;
         }
     }
@@ -66,24 +66,24 @@ internal sealed class RegistryServer : IAsyncDisposable
     {
         try
         {
-            await _port.StopAsync();
+            await _grpcHost.StopAsync();
             await _stop.CancelAsync();
-            await _monitoring;
+            await _monitorTask;
         }
         finally
         {
-            await _port.DisposeAsync();
+            await _grpcHost.DisposeAsync();
             _stop.Dispose();
-            _lock.Dispose();
+            _directoryLock.Dispose();
         }
     }
 
-    private static (PosixDisk Disk, StorageLock Held) TakeDirectory(string directory)
+    private static (PosixDisk Disk, StorageLock DirectoryLock) LockDirectory(string directory)
     {
         try
         {
             var disk = PosixDisk.CreateDirectory(directory);
-            return (disk, StorageLock.Take(disk));
+            return (disk, StorageLock.Acquire(disk));
         }
         catch (Exception failure) when (failure is IOException or DirectoryLockedException)
         {

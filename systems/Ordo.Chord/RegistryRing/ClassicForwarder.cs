@@ -20,38 +20,38 @@ internal sealed class ClassicForwarder(ChordOptions options, Action<Envelope> po
     /// <summary>
     /// How many calls may be under way. A node written against the spec works on ten at a time; the others wait there.
     /// </summary>
-    private const int MaxUnderWay = 1024;
+    private const int MaxInFlight = 1024;
 
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(4);
 
-    private readonly Dictionary<string, ClassicPeer> _peers = [];
-    private readonly Dictionary<ulong, long> _written = [];
-    private int _underWay;
+    private readonly Dictionary<string, ClassicClient> _peers = [];
+    private readonly Dictionary<ulong, long> _forwardedWrites = [];
+    private int _inFlight;
 
     /// <summary>The registry's table; null until there is one.</summary>
-    public GivenTable? Table { get; private set; }
+    public RegistryView? Table { get; private set; }
 
     /// <summary>The addresses that speak the classic protocol only.</summary>
-    public IReadOnlySet<string> Addresses { get; private set; } = new HashSet<string>();
+    public IReadOnlySet<string> ClassicAddresses { get; private set; } = new HashSet<string>();
 
     /// <summary>
     /// Takes the registry's table, and who in it speaks the classic protocol only; the loop calls this.
     /// </summary>
-    public void Follow(GivenTable table, IReadOnlySet<string> classic)
+    public void UpdateTable(RegistryView table, IReadOnlySet<string> classicAddresses)
     {
         Table = table;
-        Addresses = classic;
-        foreach (var (stamp, began) in _written)
+        ClassicAddresses = classicAddresses;
+        foreach (var (operationId, startedAt) in _forwardedWrites)
         {
-            if (Stopwatch.GetElapsedTime(began) > CallTimeout * 2)
+            if (Stopwatch.GetElapsedTime(startedAt) > CallTimeout * 2)
             {
-                _written.Remove(stamp);
+                _forwardedWrites.Remove(operationId);
             }
         }
 
         foreach (var (address, peer) in _peers)
         {
-            if (!classic.Contains(address) && _peers.Remove(address))
+            if (!classicAddresses.Contains(address) && _peers.Remove(address))
             {
                 peer.Dispose();
             }
@@ -67,15 +67,21 @@ internal sealed class ClassicForwarder(ChordOptions options, Action<Envelope> po
             case Operation operation when HostAndPort.TryParse(to.Address, out var address):
                 Forward(operation, to, address);
                 break;
-            case Hold hold when HostAndPort.TryParse(to.Address, out var address):
-                _ = SaveAllAsync(PeerOf(address), from, to, hold);
+            case StoreRequest request when HostAndPort.TryParse(to.Address, out var address):
+                _ = SaveAllAsync(GetOrCreatePeer(address), from, to, request);
                 break;
             case Ping ping:
-                post(new Envelope(to, from, new Pong(ping.Number)));
+                post(new Envelope(to, from, new Pong(ping.RequestId)));
                 break;
-            case AskStep ask when Table is not null:
-                var owner = Table.OwnerOf(ask.Target);
-                post(new Envelope(to, from, new Step(ask.Number, owner == to, null, owner == to ? [] : [owner], [])));
+            case LookupStepRequest lookup when Table is not null:
+                var owner = Table.FindOwner(lookup.Target);
+                post(
+                    new Envelope(
+                        to,
+                        from,
+                        new LookupStepResponse(lookup.RequestId, owner == to, null, owner == to ? [] : [owner], [])
+                    )
+                );
                 break;
         }
     }
@@ -90,34 +96,39 @@ internal sealed class ClassicForwarder(ChordOptions options, Action<Envelope> po
 
     private void Forward(Operation operation, NodeRef to, HostAndPort address)
     {
-        if (operation.Kind.IsWrite() && !_written.TryAdd(operation.Stamp, Stopwatch.GetTimestamp()))
+        if (operation.Kind.IsWrite() && !_forwardedWrites.TryAdd(operation.OperationId, Stopwatch.GetTimestamp()))
         {
             // A classic node does not know that it was asked before: what the first call finds is the answer to this
             // one, too.
             return;
         }
 
-        if (Interlocked.Increment(ref _underWay) > MaxUnderWay)
+        if (Interlocked.Increment(ref _inFlight) > MaxInFlight)
         {
-            Interlocked.Decrement(ref _underWay);
+            Interlocked.Decrement(ref _inFlight);
             post(
                 new Envelope(
                     to,
                     operation.Origin,
-                    OutcomeOf(operation, to, OutcomeKind.Refused, $"{Show(to)} has too much to do: try again")
+                    CreateOutcome(
+                        operation,
+                        to,
+                        OutcomeKind.Rejected,
+                        $"{FormatNode(to)} has too much to do: try again"
+                    )
                 )
             );
             return;
         }
 
-        _ = AskAsync(PeerOf(address), to, operation, Table);
+        _ = ForwardOperationAsync(GetOrCreatePeer(address), to, operation, Table);
     }
 
-    private ClassicPeer PeerOf(HostAndPort address)
+    private ClassicClient GetOrCreatePeer(HostAndPort address)
     {
         if (!_peers.TryGetValue(address.ToString(), out var peer))
         {
-            _peers.Add(address.ToString(), peer = new ClassicPeer(address, CallTimeout));
+            _peers.Add(address.ToString(), peer = new ClassicClient(address, CallTimeout));
         }
 
         return peer;
@@ -126,14 +137,17 @@ internal sealed class ClassicForwarder(ChordOptions options, Action<Envelope> po
     /// <summary>
     /// Saves copies of a dead node of ours at the classic node that owns them by now, which keeps what it has already.
     /// </summary>
-    private async Task SaveAllAsync(ClassicPeer peer, NodeRef from, NodeRef to, Hold hold)
+    private async Task SaveAllAsync(ClassicClient peer, NodeRef from, NodeRef to, StoreRequest request)
     {
         var isFull = false;
         try
         {
             await Task.WhenAll(
-                hold.Entries.Where(entry => !entry.IsRemoved)
-                    .Select(entry => peer.SaveAsync(ClassicRange.KeyOf(options.Space, entry), entry.Text!))
+                request
+                    .Entries.Where(entry => !entry.IsTombstone)
+                    .Select(entry =>
+                        peer.SaveAsync(ClassicRangeCodec.GetClassicKey(options.IdSpace, entry), entry.Text!)
+                    )
             );
         }
         catch (Exception failure) when (failure is RpcException or ObjectDisposedException)
@@ -142,96 +156,110 @@ internal sealed class ClassicForwarder(ChordOptions options, Action<Envelope> po
             isFull = true;
         }
 
-        post(new Envelope(to, from, new Held(hold.Number, [], to.Id, isFull)));
+        post(new Envelope(to, from, new StoreResponse(request.RequestId, [], to.Id, isFull)));
     }
 
-    private async Task AskAsync(ClassicPeer peer, NodeRef node, Operation operation, GivenTable? table)
+    private async Task ForwardOperationAsync(ClassicClient peer, NodeRef node, Operation operation, RegistryView? table)
     {
-        Outcome outcome;
+        OperationOutcome outcome;
         try
         {
             outcome = await CallAsync(peer, node, operation, table);
         }
         catch (RpcException failure)
         {
-            var kind = PeerChannel.IsUnseen(failure) ? OutcomeKind.Refused : OutcomeKind.Unknown;
-            outcome = OutcomeOf(operation, node, kind, $"{Show(node)}: {failure.Status.Detail}");
+            var kind = PeerChannel.IsConnectFailure(failure) ? OutcomeKind.Rejected : OutcomeKind.Unknown;
+            outcome = CreateOutcome(operation, node, kind, $"{FormatNode(node)}: {failure.Status.Detail}");
         }
         catch (ObjectDisposedException)
         {
-            outcome = OutcomeOf(operation, node, OutcomeKind.Unknown, $"{Show(node)} left the ring meanwhile");
+            outcome = CreateOutcome(
+                operation,
+                node,
+                OutcomeKind.Unknown,
+                $"{FormatNode(node)} left the ring meanwhile"
+            );
         }
         finally
         {
-            Interlocked.Decrement(ref _underWay);
+            Interlocked.Decrement(ref _inFlight);
         }
 
         post(new Envelope(node, operation.Origin, outcome));
     }
 
-    private async Task<Outcome> CallAsync(ClassicPeer peer, NodeRef node, Operation operation, GivenTable? table)
+    private async Task<OperationOutcome> CallAsync(
+        ClassicClient peer,
+        NodeRef node,
+        Operation operation,
+        RegistryView? table
+    )
     {
         switch (operation.Kind)
         {
             case OperationKind.Find:
                 var found = await peer.FindAsync(operation.Key);
-                return OutcomeOf(
+                return CreateOutcome(
                     operation,
-                    OwnerOf(found, node, table),
-                    found.State ? OutcomeKind.Done : OutcomeKind.Absent
+                    ResolveOwner(found, node, table),
+                    found.State ? OutcomeKind.Success : OutcomeKind.NotFound
                 );
-            case OperationKind.Save:
+            case OperationKind.PutIfAbsent:
                 var saved = await peer.SaveAsync(operation.Key, operation.Text ?? "");
-                return OutcomeOf(
+                return CreateOutcome(
                     operation,
-                    OwnerOf(saved.Message, node, table),
-                    saved.State ? OutcomeKind.Done : OutcomeKind.Exists
+                    ResolveOwner(saved.Message, node, table),
+                    saved.State ? OutcomeKind.Success : OutcomeKind.AlreadyExists
                 );
             case OperationKind.Put:
                 await peer.RemoveAsync(operation.Key);
                 var put = await peer.SaveAsync(operation.Key, operation.Text ?? "");
-                return OutcomeOf(
+                return CreateOutcome(
                     operation,
-                    OwnerOf(put.Message, node, table),
-                    put.State ? OutcomeKind.Done : OutcomeKind.Exists
+                    ResolveOwner(put.Message, node, table),
+                    put.State ? OutcomeKind.Success : OutcomeKind.AlreadyExists
                 );
             case OperationKind.Remove:
                 var removed = await peer.RemoveAsync(operation.Key);
-                return OutcomeOf(
+                return CreateOutcome(
                     operation,
-                    OwnerOf(removed.Message, node, table),
-                    removed.State ? OutcomeKind.Done : OutcomeKind.Absent
+                    ResolveOwner(removed.Message, node, table),
+                    removed.State ? OutcomeKind.Success : OutcomeKind.NotFound
                 );
             case OperationKind.Locate:
-                return OutcomeOf(operation, node, OutcomeKind.Done);
+                return CreateOutcome(operation, node, OutcomeKind.Success);
             default:
-                return OutcomeOf(
+                return CreateOutcome(
                     operation,
                     node,
-                    OutcomeKind.Refused,
-                    $"{Show(node)} speaks the classic protocol, which does not hand out texts"
+                    OutcomeKind.Rejected,
+                    $"{FormatNode(node)} speaks the classic protocol, which does not hand out texts"
                 );
         }
     }
 
-    private string Show(NodeRef node) => $"node {options.Space.Show(node.Id)} at {node.Address}";
+    private string FormatNode(NodeRef node) => $"node {options.IdSpace.Format(node.Id)} at {node.Address}";
 
-    private static Outcome OutcomeOf(Operation operation, NodeRef owner, OutcomeKind kind, string? problem = null) =>
-        new(operation.Number, kind, owner, null, [.. operation.Path, owner], problem);
+    private static OperationOutcome CreateOutcome(
+        Operation operation,
+        NodeRef owner,
+        OutcomeKind kind,
+        string? error = null
+    ) => new(operation.RequestId, kind, owner, null, [.. operation.Path, owner], error);
 
     /// <summary>
     /// The node that a classic answer tells by number and address; the one that was asked when it makes no sense.
     /// </summary>
-    private NodeRef OwnerOf(find_output found, NodeRef asked, GivenTable? table)
+    private NodeRef ResolveOwner(find_output found, NodeRef calledNode, RegistryView? table)
     {
-        if (found.Id < 0 || found.Id >= 1L << options.Space.Bits)
+        if (found.Id < 0 || found.Id >= 1L << options.IdSpace.Bits)
         {
-            return asked;
+            return calledNode;
         }
 
         return HostAndPort.TryParse(found.Addr, out var address)
-            ? new NodeRef(options.Space.FromNumber(found.Id), $"{address}")
-            : table?.Find(found.Id) ?? asked;
+            ? new NodeRef(options.IdSpace.FromNumber(found.Id), $"{address}")
+            : table?.Find(found.Id) ?? calledNode;
     }
 
     /// <summary>
@@ -241,14 +269,14 @@ internal sealed class ClassicForwarder(ChordOptions options, Action<Envelope> po
     /// The called node may have forwarded the request to a node that joined after this node last read the registry's
     /// table. The result then has the owner's ID and the address of the called node, through which it was reached.
     /// </remarks>
-    private NodeRef OwnerOf(string message, NodeRef asked, GivenTable? table)
+    private NodeRef ResolveOwner(string message, NodeRef calledNode, RegistryView? table)
     {
         var isNumber = int.TryParse(message, NumberStyles.None, CultureInfo.InvariantCulture, out var number);
-        if (!isNumber || number >= 1L << options.Space.Bits)
+        if (!isNumber || number >= 1L << options.IdSpace.Bits)
         {
-            return asked;
+            return calledNode;
         }
 
-        return table?.Find(number) ?? new NodeRef(options.Space.FromNumber(number), asked.Address);
+        return table?.Find(number) ?? new NodeRef(options.IdSpace.FromNumber(number), calledNode.Address);
     }
 }

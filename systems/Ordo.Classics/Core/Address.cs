@@ -6,11 +6,11 @@ namespace Ordo.Classics.Core;
 internal readonly record struct Address(long Number, bool IsClient)
 {
     /// <summary>The receiver of messages for the node's own host. Client requests are numbered from 1.</summary>
-    public static Address Host => Client(0);
+    public static Address Host => ForClient(0);
 
-    public static Address Node(int number) => new(number, IsClient: false);
+    public static Address ForNode(int number) => new(number, IsClient: false);
 
-    public static Address Client(long number) => new(number, IsClient: true);
+    public static Address ForClient(long number) => new(number, IsClient: true);
 
     public override string ToString() => IsClient ? $"client {Number}" : $"node {Number}";
 }

@@ -10,7 +10,7 @@ internal sealed class Effects<TMessage>
 {
     private readonly List<byte[]> _records = [];
     private readonly List<(Address To, TMessage Message)> _messages = [];
-    private readonly List<string> _lines = [];
+    private readonly List<string> _consoleLines = [];
 
     public IReadOnlyList<byte[]> Records => _records;
 
@@ -19,7 +19,7 @@ internal sealed class Effects<TMessage>
 
     public IReadOnlyList<(Address To, TMessage Message)> Messages => _messages;
 
-    public IReadOnlyList<string> Lines => _lines;
+    public IReadOnlyList<string> ConsoleLines => _consoleLines;
 
     /// <summary>Appends a record. The node gets its records back, in order, when it restarts.</summary>
     public void Persist(byte[] record) => _records.Add(record);
@@ -35,13 +35,13 @@ internal sealed class Effects<TMessage>
     public void Send(Address to, TMessage message) => _messages.Add((to, message));
 
     /// <summary>Prints a line on the console, once the records of the batch are durable.</summary>
-    public void Print(string line) => _lines.Add(line);
+    public void Print(string line) => _consoleLines.Add(line);
 
     public void Clear()
     {
         ReplacesRecords = false;
         _records.Clear();
         _messages.Clear();
-        _lines.Clear();
+        _consoleLines.Clear();
     }
 }

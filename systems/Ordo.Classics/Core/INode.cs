@@ -11,8 +11,8 @@ namespace Ordo.Classics.Core;
 /// <typeparam name="TMessage">The messages that the node exchanges with its peers and clients.</typeparam>
 internal interface INode<TMessage>
 {
-    /// <summary>When <see cref="Tick"/> must be called next, or <see cref="Instant.Forever"/>.</summary>
-    Instant NextTick { get; }
+    /// <summary>When <see cref="Tick"/> must be called next, or <see cref="Instant.DistantFuture"/>.</summary>
+    Instant NextTickAt { get; }
 
     /// <summary>Is called once, before any other input.</summary>
     void Start(Instant now, Effects<TMessage> effects);
@@ -23,6 +23,6 @@ internal interface INode<TMessage>
     /// <summary>Handles a connection that broke or could not be opened. Messages on it may have been lost.</summary>
     void OnDisconnected(Address peer, Instant now, Effects<TMessage> effects);
 
-    /// <summary>Handles the timeouts that are due. It must move <see cref="NextTick"/> into the future.</summary>
+    /// <summary>Handles the timeouts that are due. It must move <see cref="NextTickAt"/> into the future.</summary>
     void Tick(Instant now, Effects<TMessage> effects);
 }

@@ -8,7 +8,7 @@ namespace Ordo.Classics.Files;
 /// <summary>The interactive client. It opens one connection for each command.</summary>
 internal static class FilesClient
 {
-    private const string ValidCommands =
+    private const string UsageText =
         "The commands are: create FILE, delete FILE, read FILE, append FILE TEXT, sleep SECONDS, exit.";
 
     /// <summary>Reads commands until <c>exit</c> or the end of the input.</summary>
@@ -33,9 +33,9 @@ internal static class FilesClient
                 case ["exit"]:
                     output.WriteLine("CLIENT: EXITING");
                     return;
-                case ["sleep", var time]
+                case ["sleep", var secondsText]
                     when double.TryParse(
-                        time,
+                        secondsText,
                         NumberStyles.AllowDecimalPoint,
                         CultureInfo.InvariantCulture,
                         out var seconds
@@ -52,7 +52,7 @@ internal static class FilesClient
                     break;
                 default:
                     output.WriteLine($"CLIENT: ERROR: INVALID COMMAND '{line}'");
-                    ErrorLine.Tell(ValidCommands); // Standard output stays the same as the original client's.
+                    StandardError.WriteLine(UsageText); // Standard output stays the same as the original client's.
                     break;
             }
         }
@@ -60,10 +60,10 @@ internal static class FilesClient
 
     private static async Task<string> SendAsync(HostAndPort server, string line)
     {
-        var response = await Connections.AskAsync(
+        var response = await TcpRequestClient.SendAsync(
             server,
             Base64Message.Encode(line),
-            $"Cannot reach a server at {server}. Start one with 'ordo {SystemVerb.Name} files'."
+            $"Cannot reach a server at {server}. Start one with 'ordo {SystemCommand.Name} files'."
         );
         return Base64Message.Decode(response) is [{ Length: > 0 } text, ..]
             ? text

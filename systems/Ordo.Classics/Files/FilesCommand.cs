@@ -8,7 +8,7 @@ namespace Ordo.Classics.Files;
 /// <summary><c>ordo classic files</c>, a file system that is replicated in the style of ZooKeeper.</summary>
 internal static class FilesCommand
 {
-    public static Verb Create()
+    public static CliCommand Create()
     {
         var arguments = new Argument<string[]>("server")
         {
@@ -17,13 +17,13 @@ internal static class FilesCommand
             HelpName = "N CONFIG [HISTORY]",
             Arity = ArgumentArity.ZeroOrMore,
         };
-        var data = new Option<string>("--data")
+        var dataOption = new Option<string>("--data")
         {
             Description = "The directory that holds the data directory of each server. Default ./ordo-data/files.",
             HelpName = "DIR",
             DefaultValueFactory = _ => Path.Combine("ordo-data", "files"),
         };
-        var verb = new Verb(
+        var command = new CliCommand(
             "files",
             "Replicates small text files with the bully election and Zab. Changes need a quorum of the servers.",
             "ordo classic files",
@@ -32,29 +32,29 @@ internal static class FilesCommand
         )
         {
             arguments,
-            data,
-            CreateClient(),
+            dataOption,
+            CreateClientCommand(),
         };
-        verb.SetServer(
-            async (parsed, stop) =>
+        command.SetServerAction(
+            async (parseResult, stop) =>
             {
-                await using var printer = new LinePrinter(parsed.InvocationConfiguration.Output);
-                var directory = parsed.GetRequiredValue(data);
-                switch (parsed.GetValue(arguments) ?? [])
+                await using var printer = new LinePrinter(parseResult.InvocationConfiguration.Output);
+                var directory = parseResult.GetRequiredValue(dataOption);
+                switch (parseResult.GetValue(arguments) ?? [])
                 {
                     case []:
-                        await RunAllAsync(directory, printer, stop);
+                        await RunClusterAsync(directory, printer, stop);
                         break;
-                    case var words when words.Contains("--processes"):
+                    case var values when values.Contains("--processes"):
                         throw new CommandException(
                             "Omit --processes. 'ordo classic files' always runs each server in its own process.",
-                            CommandException.Usage
+                            CommandException.UsageExitCode
                         );
-                    case [var number, var config]:
-                        await RunOneAsync(number, config, historyPath: null, directory, printer, stop);
+                    case [var number, var configPath]:
+                        await RunServerAsync(number, configPath, historyPath: null, directory, printer, stop);
                         break;
-                    case [var number, var config, var historyPath]:
-                        await RunOneAsync(number, config, historyPath, directory, printer, stop);
+                    case [var number, var configPath, var historyPath]:
+                        await RunServerAsync(number, configPath, historyPath, directory, printer, stop);
                         break;
                     default:
                         printer.Print("[!] USAGE:");
@@ -65,50 +65,50 @@ internal static class FilesCommand
                 }
             }
         );
-        return verb;
+        return command;
     }
 
-    private static Task RunAllAsync(string directory, LinePrinter printer, CancellationToken stop)
+    private static Task RunClusterAsync(string directory, LinePrinter printer, CancellationToken stop)
     {
-        var config = Path.Combine(directory, "servers.config");
-        return ServerProcesses.RunAllAsync(
-            config,
-            FilesConfig.Default,
-            path => FilesConfig.Read(path).Select(server => (server.Number, ArgumentsOf(server))),
+        var configPath = Path.Combine(directory, "servers.config");
+        return ServerProcessGroup.RunAllAsync(
+            configPath,
+            FilesConfig.DefaultContents,
+            path => FilesConfig.Read(path).Select(server => (server.Number, BuildArguments(server))),
             printer,
             stop
         );
 
-        IReadOnlyList<string> ArgumentsOf(FilesServer server) =>
-            [SystemVerb.Name, "files", $"{server.Number}", config, "--data", directory];
+        IReadOnlyList<string> BuildArguments(FilesServerConfig server) =>
+            [SystemCommand.Name, "files", $"{server.Number}", configPath, "--data", directory];
     }
 
-    private static Task RunOneAsync(
+    private static Task RunServerAsync(
         string number,
-        string config,
+        string configPath,
         string? historyPath,
         string directory,
         LinePrinter printer,
         CancellationToken stop
     )
     {
-        var servers = FilesConfig.Read(config);
+        var servers = FilesConfig.Read(configPath);
         var self = servers.FirstOrDefault(server => $"{server.Number}" == number)
             ?? throw new CommandException(
-                $"{config} has no server '{number}', only {string.Join(", ", servers.Select(server => server.Number))}."
+                $"{configPath} has no server '{number}', only {string.Join(", ", servers.Select(server => server.Number))}."
             );
         return FilesHost.RunAsync(
             self,
             servers,
             Path.Combine(directory, $"server-{self.Number}"),
             historyPath,
-            line => printer.Print(PlainLine.Of(line)), // Lines quote commands, which may contain control characters.
+            line => printer.Print(LineSanitizer.Sanitize(line)), // Lines quote commands, which may contain control characters.
             stop
         );
     }
 
-    private static Verb CreateClient() =>
-        ServerVerb.CreateClient(
+    private static CliCommand CreateClientCommand() =>
+        ServerCommandHelpers.CreateClientCommand(
             "Sends commands to one server: create, delete, read, append, sleep, exit.",
             "ordo classic files client localhost 2002",
             (server, output, _) => FilesClient.RunAsync(server, StandardInput.Reader, output)

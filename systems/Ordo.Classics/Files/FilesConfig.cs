@@ -7,19 +7,19 @@ namespace Ordo.Classics.Files;
 /// <summary>One line of the configuration file.</summary>
 /// <param name="Number">The number of the server.</param>
 /// <param name="Host">The address on which it listens.</param>
-/// <param name="ServerPort">The port for elections.</param>
+/// <param name="ElectionPort">The port for elections.</param>
 /// <param name="LeaderPort">The port to which followers connect while this server leads.</param>
 /// <param name="ClientPort">The port for clients.</param>
-internal sealed record FilesServer(int Number, string Host, int ServerPort, int LeaderPort, int ClientPort);
+internal sealed record FilesServerConfig(int Number, string Host, int ElectionPort, int LeaderPort, int ClientPort);
 
 /// <summary>The configuration file, which lists one server per line.</summary>
 internal static class FilesConfig
 {
-    private const int MaxNumber = 254;
+    private const int MaxServerNumber = 254;
     private const string LineFormat = "<number> <host> <server_port> <leader_port> <client_port>";
 
     /// <summary>The configuration that is written if the file is missing.</summary>
-    public const string Default = """
+    public const string DefaultContents = """
         0 localhost 2000 2001 2002
         1 localhost 2100 2101 2102
         2 localhost 2200 2201 2202
@@ -27,7 +27,7 @@ internal static class FilesConfig
         """;
 
     /// <exception cref="CommandException">The file cannot be read, or a line is invalid.</exception>
-    public static IReadOnlyList<FilesServer> Read(string path)
+    public static IReadOnlyList<FilesServerConfig> Read(string path)
     {
         if (!File.Exists(path))
         {
@@ -41,7 +41,7 @@ internal static class FilesConfig
             .Select((line, index) => (Line: line, Number: index + 1))
             .Where(line => !string.IsNullOrWhiteSpace(line.Line))
             .Select(line =>
-                Parse(line.Line)
+                ParseLine(line.Line)
                 ?? throw new CommandException($"{path}, line {line.Number} is '{line.Line}'; expected: {LineFormat}.")
             )
             .ToList();
@@ -50,17 +50,17 @@ internal static class FilesConfig
             : throw new CommandException($"{path} must name servers with different numbers.");
     }
 
-    private static FilesServer? Parse(string line) =>
+    private static FilesServerConfig? ParseLine(string line) =>
         line.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries)
             is [var number, var host, var server, var leader, var client]
-        && Number(number, MaxNumber) is >= 0 and var id
-        && Number(server, IPEndPoint.MaxPort) is > 0 and var first
-        && Number(leader, IPEndPoint.MaxPort) is > 0 and var second
-        && Number(client, IPEndPoint.MaxPort) is > 0 and var third
-            ? new FilesServer(id, host, first, second, third)
+        && ParseNumber(number, MaxServerNumber) is >= 0 and var id
+        && ParseNumber(server, IPEndPoint.MaxPort) is > 0 and var electionPort
+        && ParseNumber(leader, IPEndPoint.MaxPort) is > 0 and var leaderPort
+        && ParseNumber(client, IPEndPoint.MaxPort) is > 0 and var clientPort
+            ? new FilesServerConfig(id, host, electionPort, leaderPort, clientPort)
             : null;
 
-    private static int Number(string text, int max) =>
+    private static int ParseNumber(string text, int max) =>
         int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) && number <= max
             ? number
             : -1;

@@ -16,14 +16,14 @@ internal sealed class FilesHost
     private const int MaxClientConnections = 10_000;
 
     private readonly HistoryFile _historyFile;
-    private readonly NodeLoop<Message> _loop;
-    private readonly ServerPort _serverPort;
-    private readonly LeaderPort _leaderPort;
-    private readonly ClientPort _clientPort;
+    private readonly NodeEventLoop<Message> _loop;
+    private readonly ElectionTransport _electionTransport;
+    private readonly ZabTransport _zabTransport;
+    private readonly ClientConnectionHandler _clientHandler;
 
     private FilesHost(
         FilesNode node,
-        IReadOnlyList<FilesServer> peers,
+        IReadOnlyList<FilesServerConfig> peers,
         long token,
         Journal journal,
         HistoryFile historyFile,
@@ -32,17 +32,17 @@ internal sealed class FilesHost
     )
     {
         _historyFile = historyFile;
-        _loop = new NodeLoop<Message>(node, journal, Send, print);
-        _serverPort = new ServerPort(peers, _loop, stop);
-        _leaderPort = new LeaderPort(peers, token, _loop, stop);
-        _clientPort = new ClientPort(_loop, print, stop);
+        _loop = new NodeEventLoop<Message>(node, journal, Send, print);
+        _electionTransport = new ElectionTransport(peers, _loop, stop);
+        _zabTransport = new ZabTransport(peers, token, _loop, stop);
+        _clientHandler = new ClientConnectionHandler(_loop, print, stop);
     }
 
     /// <summary>Runs one server until it is stopped.</summary>
     /// <exception cref="CommandException">A port, the data directory or the history file cannot be used.</exception>
     public static async Task RunAsync(
-        FilesServer self,
-        IReadOnlyList<FilesServer> servers,
+        FilesServerConfig self,
+        IReadOnlyList<FilesServerConfig> servers,
         string directory,
         string? historyPath,
         Action<string> print,
@@ -61,16 +61,16 @@ internal sealed class FilesHost
         var host = new FilesHost(node, peers, token, journal, historyFile, print, stopping.Token);
 
         // Each port has a listener of its own, so a flood on one cannot use up the connections of another.
-        await using var serverListener = new ServerPorts(MaxPeerConnections);
-        await using var leaderListener = new ServerPorts(MaxPeerConnections);
-        await using var clientListener = new ServerPorts(MaxClientConnections);
+        await using var electionListener = new KestrelHost(MaxPeerConnections);
+        await using var leaderListener = new KestrelHost(MaxPeerConnections);
+        await using var clientListener = new KestrelHost(MaxClientConnections);
         try
         {
-            await ListenAsync(clientListener, self.ClientPort, host._clientPort.ServeAsync);
-            await ListenAsync(leaderListener, self.LeaderPort, host._leaderPort.ServeAsync);
-            await ListenAsync(serverListener, self.ServerPort, host._serverPort.ServeAsync);
+            await ListenAsync(clientListener, self.ClientPort, host._clientHandler.ServeAsync);
+            await ListenAsync(leaderListener, self.LeaderPort, host._zabTransport.ServeAsync);
+            await ListenAsync(electionListener, self.ElectionPort, host._electionTransport.ServeAsync);
             print($"CLIENT_LISTENER: LISTENING ON host={self.Host} port={self.ClientPort}");
-            host._serverPort.StartSending();
+            host._electionTransport.StartSending();
             await host._loop.RunAsync(stopping.Token);
         }
         finally
@@ -78,9 +78,9 @@ internal sealed class FilesHost
             await stopping.CancelAsync();
         }
 
-        Task ListenAsync(ServerPorts listener, int port, ConnectionDelegate serve)
+        Task ListenAsync(KestrelHost listener, int port, ConnectionDelegate serve)
         {
-            listener.Listen(ServerPorts.Resolve(new HostAndPort(self.Host, port)), serve);
+            listener.ListenTcp(KestrelHost.ResolveEndPoint(new HostAndPort(self.Host, port)), serve);
             return listener.StartAsync(stop);
         }
     }
@@ -126,7 +126,7 @@ internal sealed class FilesHost
             return;
         }
 
-        if (node.CanImport)
+        if (node.CanImportHistory)
         {
             node.ImportedHistory = HistoryFile.Read(path);
         }
@@ -140,14 +140,14 @@ internal sealed class FilesHost
     {
         switch (message)
         {
-            case Applied applied:
+            case TransactionsApplied applied:
                 _historyFile.Write(applied);
                 break;
             case ElectionMessage election:
-                _serverPort.Send((int)to.Number, election);
+                _electionTransport.Send((int)to.Number, election);
                 break;
             default:
-                _leaderPort.Send((int)to.Number, message);
+                _zabTransport.Send((int)to.Number, message);
                 break;
         }
     }

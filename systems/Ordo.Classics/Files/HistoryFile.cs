@@ -14,7 +14,7 @@ internal sealed class HistoryFile(string path, Action<string> print) : IDisposab
     private const int MaxQuotedLength = 100;
 
     /// <summary>Empty servers accept such an epoch at once. See <see cref="NodeContext.EpochLimit"/>.</summary>
-    private const long MaxNumber = int.MaxValue;
+    private const long MaxEpochOrCounter = int.MaxValue;
 
     private StreamWriter? _writer;
 
@@ -37,7 +37,7 @@ internal sealed class HistoryFile(string path, Action<string> print) : IDisposab
                 continue;
             }
 
-            if (Parse(line) is not { } transaction)
+            if (ParseLine(line) is not { } transaction)
             {
                 var quoted = line.Length > MaxQuotedLength ? $"{line[..MaxQuotedLength]}..." : line;
                 throw new CommandException(
@@ -45,11 +45,11 @@ internal sealed class HistoryFile(string path, Action<string> print) : IDisposab
                 );
             }
 
-            if (Math.Max(transaction.Zxid.Epoch, transaction.Zxid.Counter) > MaxNumber)
+            if (Math.Max(transaction.Zxid.Epoch, transaction.Zxid.Counter) > MaxEpochOrCounter)
             {
                 throw new CommandException(
                     $"{path}, line {index + 1}: {transaction.Zxid} is too high. "
-                        + $"Renumber the lines with epochs and counters of at most {MaxNumber}."
+                        + $"Renumber the lines with epochs and counters of at most {MaxEpochOrCounter}."
                 );
             }
 
@@ -67,11 +67,11 @@ internal sealed class HistoryFile(string path, Action<string> print) : IDisposab
     }
 
     /// <exception cref="CommandException">The file cannot be written.</exception>
-    public void Write(Applied applied)
+    public void Write(TransactionsApplied applied)
     {
         try
         {
-            if (applied.IsWholeHistory)
+            if (applied.IsFullHistory)
             {
                 Replace(applied.Transactions);
             }
@@ -88,13 +88,13 @@ internal sealed class HistoryFile(string path, Action<string> print) : IDisposab
 
     public void Dispose() => _writer?.Dispose();
 
-    private static Transaction? Parse(string line) =>
-        line.TrimEnd().Split(' ') is [.. var words, var epochText, var counterText]
-        && FileCommand.TryParse(string.Join(' ', words), out var command)
-        && command.IsChange
+    private static Transaction? ParseLine(string line) =>
+        line.TrimEnd().Split(' ') is [.. var commandParts, var epochText, var counterText]
+        && FileCommand.TryParse(string.Join(' ', commandParts), out var command)
+        && command.IsWrite
         && long.TryParse(epochText, NumberStyles.None, CultureInfo.InvariantCulture, out var epoch)
         && long.TryParse(counterText, NumberStyles.None, CultureInfo.InvariantCulture, out var counter)
-            ? new Transaction(new Zxid(epoch, counter), command, Transaction.Replayed, RequestId: 0)
+            ? new Transaction(new Zxid(epoch, counter), command, Transaction.ReplayOrigin, RequestId: 0)
             : null;
 
     private void Append(IReadOnlyList<Transaction> transactions)

@@ -12,40 +12,40 @@ internal static class PeerProtocol
     public const int MaxLineBytes = 256 * 1024;
 
     /// <summary>Epochs and counters stay far enough below the limit of their type that they cannot overflow.</summary>
-    private const long MaxNumber = long.MaxValue / 2;
+    private const long MaxEpochOrCounter = long.MaxValue / 2;
 
     /// <summary>Returns the line for a message, including its line feed.</summary>
     public static string Format(Message message)
     {
         object[] elements = message switch
         {
-            Election election => ["election", .. Elements(election.Sender)],
-            HigherId answer => ["higher_id", .. Elements(answer.Sender)],
-            LowerId answer => ["lower_id", .. Elements(answer.Sender)],
-            Coordinator winner =>
+            ElectionRequest election => ["election", .. ToFields(election.Sender)],
+            HigherIdResponse response => ["higher_id", .. ToFields(response.Sender)],
+            LowerIdResponse response => ["lower_id", .. ToFields(response.Sender)],
+            CoordinatorMessage winner =>
             [
                 "coordinator",
-                .. Elements(winner.Sender),
+                .. ToFields(winner.Sender),
                 winner.IsEstablished ? 1 : 0,
-                winner.Token,
+                winner.LeaderToken,
             ],
             FollowerInfo info =>
             [
                 "follower_info",
-                .. Elements(info.Sender),
+                .. ToFields(info.Sender),
                 info.SessionId,
                 info.AcceptedEpoch,
                 info.CommittedCount,
                 info.Checksum,
-                info.Token,
+                info.LeaderToken,
             ],
             LeaderInfo info => ["leader_info", info.SessionId],
             HistoryConflict => ["history_conflict"],
             NewEpoch proposal => ["new_epoch", proposal.Epoch],
-            EpochAcknowledge => ["epoch_acknowledge"],
-            HistoryReplay replay => ["history_replay", replay.KeptCount],
+            EpochAck => ["epoch_acknowledge"],
+            HistoryReplay replay => ["history_replay", replay.PrefixLength],
             NewLeader proposal => ["new_leader", proposal.Epoch, proposal.CommittedCount],
-            NewLeaderAcknowledge => ["new_leader_acknowledge"],
+            NewLeaderAck => ["new_leader_acknowledge"],
             NewLeaderCommit commit => ["new_leader_commit", commit.Epoch],
             TransactionRequest request =>
             [
@@ -56,11 +56,11 @@ internal static class PeerProtocol
                 request.Origin,
                 request.RequestId,
             ],
-            TransactionProposal proposal => ["transaction_proposal", .. Elements(proposal.Transaction)],
-            TransactionAcknowledge acknowledge => ["transaction_acknowledge", .. Elements(acknowledge.Transaction)],
-            TransactionCommit commit => ["transaction_commit", .. Elements(commit.Transaction)],
+            TransactionProposal proposal => ["transaction_proposal", .. ToFields(proposal.Transaction)],
+            TransactionAck acknowledge => ["transaction_acknowledge", .. ToFields(acknowledge.Transaction)],
+            TransactionCommit commit => ["transaction_commit", .. ToFields(commit.Transaction)],
             Heartbeat heartbeat => ["heartbeat", heartbeat.Number],
-            HeartbeatAcknowledge acknowledge => ["heartbeat_acknowledge", acknowledge.Number],
+            HeartbeatAck acknowledge => ["heartbeat_acknowledge", acknowledge.Number],
             _ => throw new UnreachableException($"{message.GetType().Name} is not sent between servers."),
         };
         if (message is ElectionMessage { ClusterId: not 0 and var clusterId })
@@ -81,35 +81,39 @@ internal static class PeerProtocol
                 new FollowerInfo(
                     ParseRank(rank),
                     Parse<long>(session),
-                    ParseNumber(accepted),
+                    ParseEpochOrCounter(accepted),
                     Parse<int>(committed),
                     Parse<ulong>(checksum),
                     Parse<long>(token)
                 ),
             ["leader_info", var session] => new LeaderInfo(Parse<long>(session)),
             ["history_conflict"] => new HistoryConflict(),
-            ["new_epoch", var epoch] => new NewEpoch(ParseNumber(epoch)),
-            ["epoch_acknowledge"] => new EpochAcknowledge(),
-            ["history_replay", var kept] => new HistoryReplay(Parse<int>(kept)),
-            ["new_leader", var epoch, var committed] => new NewLeader(ParseNumber(epoch), Parse<int>(committed)),
-            ["new_leader_acknowledge"] => new NewLeaderAcknowledge(),
-            ["new_leader_commit", var epoch] => new NewLeaderCommit(ParseNumber(epoch)),
+            ["new_epoch", var epoch] => new NewEpoch(ParseEpochOrCounter(epoch)),
+            ["epoch_acknowledge"] => new EpochAck(),
+            ["history_replay", var prefixLength] => new HistoryReplay(Parse<int>(prefixLength)),
+            ["new_leader", var epoch, var committed] => new NewLeader(
+                ParseEpochOrCounter(epoch),
+                Parse<int>(committed)
+            ),
+            ["new_leader_acknowledge"] => new NewLeaderAck(),
+            ["new_leader_commit", var epoch] => new NewLeaderCommit(ParseEpochOrCounter(epoch)),
             ["transaction_request", var command, "", "", var origin, var request] => new TransactionRequest(
-                ParseChange(command),
+                ParseWriteCommand(command),
                 Parse<int>(origin),
                 Parse<long>(request)
             ),
             ["transaction_proposal", .. var fields] => new TransactionProposal(ParseTransaction(fields)),
-            ["transaction_acknowledge", .. var fields] => new TransactionAcknowledge(ParseTransaction(fields)),
+            ["transaction_acknowledge", .. var fields] => new TransactionAck(ParseTransaction(fields)),
             ["transaction_commit", .. var fields] => new TransactionCommit(ParseTransaction(fields)),
             ["heartbeat", var number] => new Heartbeat(Parse<long>(number)),
-            ["heartbeat_acknowledge", var number] => new HeartbeatAcknowledge(Parse<long>(number)),
+            ["heartbeat_acknowledge", var number] => new HeartbeatAck(Parse<long>(number)),
             _ => throw new FormatException("The line is not a known message."),
         };
 
-    private static object[] Elements(Rank rank) => [rank.Server, rank.Position.Epoch, rank.Position.Counter];
+    private static object[] ToFields(ElectionRank rank) =>
+        [rank.Server, rank.HistoryPosition.Epoch, rank.HistoryPosition.Counter];
 
-    private static object[] Elements(Transaction transaction) =>
+    private static object[] ToFields(Transaction transaction) =>
         [
             transaction.Command,
             transaction.Zxid.Epoch,
@@ -124,12 +128,12 @@ internal static class PeerProtocol
         var rank = ParseRank(fields[1..4]);
         ElectionMessage message = fields[0] switch
         {
-            "election" => new Election(rank),
-            "higher_id" => new HigherId(rank),
-            "lower_id" => new LowerId(rank),
-            _ => new Coordinator(rank, IsEstablished: fields[4] == "1", Token: Parse<long>(fields[5])),
+            "election" => new ElectionRequest(rank),
+            "higher_id" => new HigherIdResponse(rank),
+            "lower_id" => new LowerIdResponse(rank),
+            _ => new CoordinatorMessage(rank, IsEstablished: fields[4] == "1", LeaderToken: Parse<long>(fields[5])),
         };
-        var remaining = message is Coordinator ? fields[6..] : fields[4..];
+        var remaining = message is CoordinatorMessage ? fields[6..] : fields[4..];
         return remaining switch
         {
             [] => message,
@@ -138,28 +142,30 @@ internal static class PeerProtocol
         };
     }
 
-    private static Rank ParseRank(string[] fields) =>
+    private static ElectionRank ParseRank(string[] fields) =>
         fields is [var server, var epoch, var counter]
-            ? new Rank(Parse<int>(server), new Zxid(ParseNumber(epoch), ParseNumber(counter)))
+            ? new ElectionRank(Parse<int>(server), new Zxid(ParseEpochOrCounter(epoch), ParseEpochOrCounter(counter)))
             : throw new FormatException("A rank has three elements.");
 
     private static Transaction ParseTransaction(string[] fields) =>
         fields is [var command, var epoch, var counter, var origin, var request]
             ? new Transaction(
-                new Zxid(ParseNumber(epoch), ParseNumber(counter)),
-                ParseChange(command),
-                origin == "-1" ? Transaction.Replayed : Parse<int>(origin),
+                new Zxid(ParseEpochOrCounter(epoch), ParseEpochOrCounter(counter)),
+                ParseWriteCommand(command),
+                origin == "-1" ? Transaction.ReplayOrigin : Parse<int>(origin),
                 Parse<long>(request)
             )
             : throw new FormatException("A transaction has five elements.");
 
-    private static FileCommand ParseChange(string text) =>
-        FileCommand.TryParse(text, out var command) && command.IsChange
+    private static FileCommand ParseWriteCommand(string text) =>
+        FileCommand.TryParse(text, out var command) && command.IsWrite
             ? command
             : throw new FormatException("The command is not a change.");
 
-    private static long ParseNumber(string text) =>
-        Parse<long>(text) is <= MaxNumber and var number ? number : throw new FormatException("A number is too large.");
+    private static long ParseEpochOrCounter(string text) =>
+        Parse<long>(text) is <= MaxEpochOrCounter and var number
+            ? number
+            : throw new FormatException("A number is too large.");
 
     private static T Parse<T>(string text)
         where T : struct, IBinaryInteger<T> =>

@@ -12,13 +12,13 @@ namespace Ordo.Classics.Hosting;
 /// </remarks>
 internal sealed class Journal : IDisposable
 {
-    private const int ChunkBytes = 60 * 1024;
+    private const int MaxChunkBytes = 60 * 1024;
 
     /// <summary>Segments are small, because one process may host hundreds of nodes.</summary>
     private static readonly WalOptions Options = new()
     {
         SegmentBytes = 256 * 1024,
-        MaxPayloadBytes = ChunkBytes + 1,
+        MaxPayloadBytes = MaxChunkBytes + 1,
         ReserveBytes = 0,
     };
 
@@ -30,7 +30,7 @@ internal sealed class Journal : IDisposable
     private Journal(StorageLock directoryLock, WriteAheadLog log) => (_lock, _log) = (directoryLock, log);
 
     [Flags]
-    private enum ChunkKinds : byte
+    private enum ChunkFlags : byte
     {
         None = 0,
         First = 1,
@@ -62,14 +62,14 @@ internal sealed class Journal : IDisposable
 
     internal static Journal Open(IDisk disk, out IReadOnlyList<byte[]> records)
     {
-        var directoryLock = StorageLock.Take(disk);
+        var directoryLock = StorageLock.Acquire(disk);
         try
         {
             List<byte[]> recovered = [];
             ByteWriter? batch = null;
-            var identity = new LogIdentity(Guid.Empty, new MemberId(1));
+            var identity = new StorageIdentity(Guid.Empty, new MemberId(1));
             var log = WriteAheadLog.Open(disk, identity, Options, (_, _, chunk) =>
-                Recover(chunk.Span, ref batch, recovered)
+                ReplayChunk(chunk.Span, ref batch, recovered)
             );
             records = recovered;
             return new Journal(directoryLock, log);
@@ -90,20 +90,20 @@ internal sealed class Journal : IDisposable
         _batch.Clear();
         foreach (var record in records)
         {
-            _batch.Blob(record);
+            _batch.WriteLengthPrefixedBytes(record);
         }
 
-        var remaining = _batch.Written;
-        var kind = ChunkKinds.First | (replacesRecords ? ChunkKinds.ReplacesRecords : ChunkKinds.None);
-        var firstSegment = WriteChunk(ref remaining, kind).Generation;
+        var remaining = _batch.WrittenSpan;
+        var flags = ChunkFlags.First | (replacesRecords ? ChunkFlags.ReplacesRecords : ChunkFlags.None);
+        var firstSegment = WriteChunk(ref remaining, flags).Generation;
         while (!remaining.IsEmpty)
         {
-            WriteChunk(ref remaining, kind & ~ChunkKinds.First);
+            WriteChunk(ref remaining, flags & ~ChunkFlags.First);
         }
 
         if (replacesRecords)
         {
-            _log.ReleaseBefore(firstSegment);
+            _log.ReleaseSegmentsBefore(firstSegment);
         }
     }
 
@@ -114,10 +114,10 @@ internal sealed class Journal : IDisposable
     }
 
     /// <param name="batch">The chunks of the current batch, or null if its first chunk has not been seen.</param>
-    private static void Recover(ReadOnlySpan<byte> chunk, ref ByteWriter? batch, List<byte[]> records)
+    private static void ReplayChunk(ReadOnlySpan<byte> chunk, ref ByteWriter? batch, List<byte[]> records)
     {
-        var kind = (ChunkKinds)chunk[0];
-        if (kind.HasFlag(ChunkKinds.First))
+        var flags = (ChunkFlags)chunk[0];
+        if (flags.HasFlag(ChunkFlags.First))
         {
             batch = new ByteWriter();
         }
@@ -127,32 +127,32 @@ internal sealed class Journal : IDisposable
             return; // The start of this batch was in a released segment, so a later batch replaces it.
         }
 
-        batch.Raw(chunk[1..]);
-        if (!kind.HasFlag(ChunkKinds.Last))
+        batch.WriteBytes(chunk[1..]);
+        if (!flags.HasFlag(ChunkFlags.Last))
         {
             return;
         }
 
-        if (kind.HasFlag(ChunkKinds.ReplacesRecords))
+        if (flags.HasFlag(ChunkFlags.ReplacesRecords))
         {
             records.Clear();
         }
 
-        var reader = new ByteReader(batch.Written);
-        while (reader is { Remaining: > 0, Failed: false })
+        var reader = new ByteReader(batch.WrittenSpan);
+        while (reader is { Remaining: > 0, HasFailed: false })
         {
-            records.Add(reader.Blob().ToArray());
+            records.Add(reader.ReadLengthPrefixedBytes().ToArray());
         }
 
         batch = null;
     }
 
-    private WalPosition WriteChunk(ref ReadOnlySpan<byte> remaining, ChunkKinds kind)
+    private WalPosition WriteChunk(ref ReadOnlySpan<byte> remaining, ChunkFlags flags)
     {
-        var length = Math.Min(remaining.Length, ChunkBytes);
+        var length = Math.Min(remaining.Length, MaxChunkBytes);
         WriteAheadLog.StartRecord(_chunk);
-        _chunk.Byte((byte)(length == remaining.Length ? kind | ChunkKinds.Last : kind));
-        _chunk.Raw(remaining[..length]);
+        _chunk.WriteByte((byte)(length == remaining.Length ? flags | ChunkFlags.Last : flags));
+        _chunk.WriteBytes(remaining[..length]);
         remaining = remaining[length..];
         var position = _log.Write(_chunk);
         _log.Flush();

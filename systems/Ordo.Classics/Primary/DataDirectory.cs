@@ -12,14 +12,14 @@ internal sealed class DataDirectory(string path)
 
     /// <summary>Opens the journal of a server that is about to run.</summary>
     /// <exception cref="CommandException">The directory cannot be used, or has another configuration.</exception>
-    public Journal OpenServer(int number, Protocol protocol, int servers, out ServerState? state)
+    public Journal OpenServer(int number, OrderingProtocol protocol, int serverCount, out ServerState? state)
     {
         var journal = Open(number, out state);
-        if (state is { IsNew: false } && (state.Protocol != protocol || state.Servers != servers))
+        if (state is { IsNew: false } && (state.Protocol != protocol || state.ServerCount != serverCount))
         {
             journal.Dispose();
             throw new CommandException(
-                $"{PathOf(number)} was last used with {state.Servers} servers and --protocol "
+                $"{GetServerPath(number)} was last used with {state.ServerCount} servers and --protocol "
                     + $"{state.Protocol.ToString().ToLowerInvariant()}. To change either, stop all servers and start "
                     + "them together with 'ordo classic primary'."
             );
@@ -35,13 +35,13 @@ internal sealed class DataDirectory(string path)
     /// longer configured, and it holds all directory locks, so no server of an earlier run is still issuing IDs.
     /// </remarks>
     /// <exception cref="CommandException">A directory cannot be used, or too many are empty.</exception>
-    public void PrepareRun(Protocol protocol, int servers)
+    public void SynchronizeServerStates(OrderingProtocol protocol, int serverCount)
     {
         Dictionary<int, Journal> journals = [];
         Dictionary<int, ServerState> states = [];
         try
         {
-            foreach (var number in ExistingServers().Union(Enumerable.Range(1, servers)))
+            foreach (var number in ListExistingServers().Union(Enumerable.Range(1, serverCount)))
             {
                 journals[number] = Open(number, out var state);
                 if (state is not null)
@@ -55,12 +55,15 @@ internal sealed class DataDirectory(string path)
                 return; // The cluster is new, and its servers initialize themselves.
             }
 
-            EnsureEnoughCopies(latest.Servers, copies: states.Keys.Count(number => number <= latest.Servers));
+            EnsureEnoughCopies(
+                latest.ServerCount,
+                copyCount: states.Keys.Count(number => number <= latest.ServerCount)
+            );
 
             // Every server has the value before any server has the new configuration, so a crash in between is safe.
             var lastId = states.Values.Max(state => state.LastId);
             WriteAll(journals.Values, latest with { View = latest.View + 1, LastId = lastId });
-            WriteAll(journals.Values, new ServerState(protocol, servers, latest.View + 2, lastId));
+            WriteAll(journals.Values, new ServerState(protocol, serverCount, latest.View + 2, lastId));
         }
         finally
         {
@@ -79,29 +82,29 @@ internal sealed class DataDirectory(string path)
         }
     }
 
-    private void EnsureEnoughCopies(int servers, int copies)
+    private void EnsureEnoughCopies(int serverCount, int copyCount)
     {
-        var required = NodeSettings.OverlapOf(servers);
-        if (copies < required)
+        var required = NodeSettings.GetMinOverlapSize(serverCount);
+        if (copyCount < required)
         {
             throw new CommandException(
-                $"{path} has the data of only {copies} of the {servers} servers of the last run, but {required} are "
+                $"{path} has the data of only {copyCount} of the {serverCount} servers of the last run, but {required} are "
                     + "needed to know the last ID. Restore the missing directories, or delete all to start from ID 1."
             );
         }
     }
 
-    private IEnumerable<int> ExistingServers() =>
-        Enumerable.Range(1, PrimaryConfig.MaxServers).Where(number => Directory.Exists(PathOf(number)));
+    private IEnumerable<int> ListExistingServers() =>
+        Enumerable.Range(1, PrimaryConfig.MaxServers).Where(number => Directory.Exists(GetServerPath(number)));
 
     private Journal Open(int number, out ServerState? state) =>
         NodeDirectory.Open(
-            PathOf(number),
+            GetServerPath(number),
             $"To start again from ID 1, delete {path} or choose another directory with --data.",
             (_, records) => ServerState.Decode(records),
             out state
         );
 
-    private string PathOf(int number) =>
+    private string GetServerPath(int number) =>
         Path.Combine(path, ServerPrefix + number.ToString(CultureInfo.InvariantCulture));
 }

@@ -9,8 +9,8 @@ namespace Ordo.Classics.Primary;
 /// <summary>The options that all servers of a cluster share.</summary>
 internal sealed record ServerOptions(
     PrimaryConfig Config,
-    DataDirectory Data,
-    Protocol Protocol,
+    DataDirectory DataDirectory,
+    OrderingProtocol Protocol,
     TimeSpan FailureTimeout
 );
 
@@ -20,27 +20,32 @@ internal sealed class IdServer
     public const string GetIdMethod = "get_id";
 
     /// <summary>Request IDs count up from the incarnation, and must stay below the limit of the protocol.</summary>
-    private const long MaxIncarnation = JumpLimiter.MaxNumber / 2;
+    private const long MaxIncarnation = NumberJumpFilter.MaxNumber / 2;
 
     private readonly NodeSettings _settings;
     private readonly PrimaryConfig _config;
     private readonly ServerLog _log;
     private readonly PeerProtocol _peerProtocol;
     private readonly Dictionary<int, PeerLink> _links;
-    private readonly NodeLoop<Message> _loop;
+    private readonly NodeEventLoop<Message> _loop;
 
     private IdServer(int number, ServerOptions options, Journal journal, ServerState? state, ServerLog log)
     {
         _config = options.Config;
         _log = log;
         var incarnation = Random.Shared.NextInt64(MaxIncarnation);
-        _settings = new NodeSettings(number, _config.Servers, options.FailureTimeout, incarnation);
+        _settings = new NodeSettings(number, _config.ServerCount, options.FailureTimeout, incarnation);
         _peerProtocol = new PeerProtocol(options.Protocol, _settings);
         _links = _settings.Peers.ToDictionary(
             peer => peer,
-            peer => new PeerLink(peer, _config.InternalUriOf(peer), _peerProtocol, _settings, log)
+            peer => new PeerLink(peer, _config.GetInternalUri(peer), _peerProtocol, _settings, log)
         );
-        _loop = new NodeLoop<Message>(Nodes.Create(options.Protocol, _settings, state), journal, Send, log.Info);
+        _loop = new NodeEventLoop<Message>(
+            NodeFactory.Create(options.Protocol, _settings, state),
+            journal,
+            Send,
+            log.Info
+        );
     }
 
     /// <summary>Runs a server until it is canceled.</summary>
@@ -49,10 +54,10 @@ internal sealed class IdServer
     {
         try
         {
-            using var journal = options.Data.OpenServer(
+            using var journal = options.DataDirectory.OpenServer(
                 number,
                 options.Protocol,
-                options.Config.Servers,
+                options.Config.ServerCount,
                 out var state
             );
             await new IdServer(number, options, journal, state, log).ServeAsync(stop);
@@ -66,16 +71,16 @@ internal sealed class IdServer
 
     private async Task ServeAsync(CancellationToken stop)
     {
-        var number = _settings.Number;
-        var internalAddress = new IPEndPoint(_config.Host, _config.InternalPortOf(number));
-        var clientAddress = new IPEndPoint(_config.Host, _config.ClientPortOf(number));
-        await using var internalPort = await XmlRpcPort.ListenAsync(
+        var number = _settings.ServerNumber;
+        var internalAddress = new IPEndPoint(_config.Host, _config.GetInternalPort(number));
+        var clientAddress = new IPEndPoint(_config.Host, _config.GetClientPort(number));
+        await using var internalPort = await XmlRpcServer.ListenAsync(
             internalAddress,
             OnPeerCallAsync,
             stop,
             XmlRpc.MaxBodyBytes
         );
-        await using var clientPort = await XmlRpcPort.ListenAsync(clientAddress, OnClientCallAsync, stop);
+        await using var clientPort = await XmlRpcServer.ListenAsync(clientAddress, OnClientCallAsync, stop);
         _log.Info($"SERVER {number} CAN HANDLE CLIENT REQUESTS ON {_config.Address}:{clientAddress.Port}");
 
         List<Func<CancellationToken, Task>> loops = [_loop.RunAsync];
@@ -94,8 +99,10 @@ internal sealed class IdServer
             throw XmlRpcFaultException.NotSupported(call.Method);
         }
 
-        var response = await _loop.RequestAsync(new GetId(), cancellation);
-        return response is IdIssued issued ? issued.Id : throw new XmlRpcFaultException(((Unavailable)response).Reason);
+        var response = await _loop.RequestAsync(new GetIdRequest(), cancellation);
+        return response is IdIssuedResponse issued
+            ? issued.Id
+            : throw new XmlRpcFaultException(((UnavailableResponse)response).Reason);
     }
 
     private async Task<object?> OnPeerCallAsync(XmlRpcCall call, CancellationToken cancellation)
@@ -103,14 +110,14 @@ internal sealed class IdServer
         var (messages, result) = _peerProtocol.Decode(call);
         foreach (var (sender, message) in messages)
         {
-            if (message is ForeignUpdateId && _links.GetValueOrDefault(sender) is not { IsForeign: true })
+            if (message is LegacyUpdateId && _links.GetValueOrDefault(sender) is not { IsLegacy: true })
             {
                 throw new XmlRpcFaultException(
-                    $"Server {_settings.Number} accepts update_id only when it knows that server 1 is foreign."
+                    $"Server {_settings.ServerNumber} accepts update_id only when it knows that server 1 is foreign."
                 );
             }
 
-            await _loop.ReceiveAsync(Address.Node(sender), message, cancellation);
+            await _loop.ReceiveAsync(Address.ForNode(sender), message, cancellation);
         }
 
         return result;

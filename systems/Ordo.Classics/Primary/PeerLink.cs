@@ -16,26 +16,26 @@ internal sealed class PeerLink(int peer, Uri address, PeerProtocol protocol, Nod
     private const int MaxMessagesPerCall = 64;
 
     /// <summary>A foreign primary may serve one call at a time, and the original one takes a second for each.</summary>
-    private static readonly TimeSpan ForeignPrimaryTimeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan LegacyPrimaryTimeout = TimeSpan.FromSeconds(30);
 
     private readonly Channel<Message> _messages = Channel.CreateBounded<Message>(MaxQueuedMessages);
     private PeerKind _kind;
-    private long _lastPublishedId;
+    private long _lastLegacyUpdateId;
     private string? _lastRejection;
 
     private enum PeerKind
     {
         Unknown,
         Ordo,
-        Foreign,
+        Legacy,
     }
 
-    public bool IsForeign => _kind == PeerKind.Foreign;
+    public bool IsLegacy => _kind == PeerKind.Legacy;
 
     /// <summary>Queues a message. If the queue is full, the message is lost.</summary>
     public void Send(Message message) => _messages.Writer.TryWrite(message);
 
-    public async Task RunAsync(NodeLoop<Message> loop, CancellationToken stop)
+    public async Task RunAsync(NodeEventLoop<Message> loop, CancellationToken stop)
     {
         using var client = new XmlRpcClient(address);
         while (await _messages.Reader.WaitToReadAsync(stop))
@@ -49,14 +49,14 @@ internal sealed class PeerLink(int peer, Uri address, PeerProtocol protocol, Nod
                 if (error is XmlRpcFaultException && error.Message != _lastRejection)
                 {
                     _lastRejection = error.Message;
-                    log.Error($"Server {peer} rejected a call of server {settings.Number}: {error.Message}");
+                    log.Error($"Server {peer} rejected a call of server {settings.ServerNumber}: {error.Message}");
                 }
 
                 // Another kind of server may come back on that port, but a foreign primary is not probed again.
-                _kind = _kind == PeerKind.Foreign ? PeerKind.Foreign : PeerKind.Unknown;
-                _lastPublishedId = 0;
+                _kind = _kind == PeerKind.Legacy ? PeerKind.Legacy : PeerKind.Unknown;
+                _lastLegacyUpdateId = 0;
                 Dequeue(MaxQueuedMessages);
-                await loop.OnDisconnectedAsync(Address.Node(peer), stop);
+                await loop.OnDisconnectedAsync(Address.ForNode(peer), stop);
             }
         }
     }
@@ -75,29 +75,29 @@ internal sealed class PeerLink(int peer, Uri address, PeerProtocol protocol, Nod
     private async Task SendAsync(
         XmlRpcClient client,
         List<Message> batch,
-        NodeLoop<Message> loop,
+        NodeEventLoop<Message> loop,
         CancellationToken stop
     )
     {
-        if (batch is [ForeignInsertIntoQueue, ..])
+        if (batch is [LegacyInsertIntoQueue, ..])
         {
-            await client.CallAsync(protocol.PublishedInsertIntoQueue(), ForeignPrimaryTimeout, stop);
+            await client.CallAsync(protocol.CreateLegacyInsertIntoQueueCall(), LegacyPrimaryTimeout, stop);
             return;
         }
 
         // Heartbeats are also sent to a foreign server. Its faults show that it is still running, and still foreign.
-        if (!IsForeign || batch is not [UpdateId { Requests.Count: > 0 }])
+        if (!IsLegacy || batch is not [UpdateId { RequestIds.Count: > 0 }])
         {
             _kind = await CallOrdoServerAsync(client, batch, stop);
         }
 
-        if (IsForeign)
+        if (IsLegacy)
         {
-            await loop.ReceiveAsync(Address.Node(peer), new ForeignServerFound(), stop);
+            await loop.ReceiveAsync(Address.ForNode(peer), new LegacyServerDetected(), stop);
             if (batch is [UpdateId update] && (update.IsCommitted || update.Requester != peer))
             {
-                await UpdateForeignServerAsync(client, update, stop);
-                await loop.ReceiveAsync(Address.Node(peer), new UpdateAck(update.View, update.Id, update.Id), stop);
+                await UpdateLegacyServerAsync(client, update, stop);
+                await loop.ReceiveAsync(Address.ForNode(peer), new UpdateAck(update.View, update.Id, update.Id), stop);
             }
         }
     }
@@ -106,23 +106,27 @@ internal sealed class PeerLink(int peer, Uri address, PeerProtocol protocol, Nod
     {
         try
         {
-            batch.RemoveAll(message => message is ForeignInsertIntoQueue);
+            batch.RemoveAll(message => message is LegacyInsertIntoQueue);
             await client.CallAsync(protocol.Encode(batch), settings.FailureTimeout, stop);
             return PeerKind.Ordo;
         }
-        catch (XmlRpcFaultException fault) when (fault.Code != PeerProtocol.RejectedCode)
+        catch (XmlRpcFaultException fault) when (fault.Code != PeerProtocol.RejectedFaultCode)
         {
-            return PeerKind.Foreign;
+            return PeerKind.Legacy;
         }
     }
 
     /// <summary>Calls <c>update_id</c> once for each new ID. A heartbeat needs it only after missed updates.</summary>
-    private async Task UpdateForeignServerAsync(XmlRpcClient client, UpdateId update, CancellationToken stop)
+    private async Task UpdateLegacyServerAsync(XmlRpcClient client, UpdateId update, CancellationToken stop)
     {
-        for (var id = Math.Max(Math.Min(update.FirstId, update.Id), _lastPublishedId + 1); id <= update.Id; id++)
+        for (var id = Math.Max(Math.Min(update.FirstId, update.Id), _lastLegacyUpdateId + 1); id <= update.Id; id++)
         {
-            await client.CallAsync(PeerProtocol.PublishedUpdateId(id, update.Requester), settings.FailureTimeout, stop);
-            _lastPublishedId = id;
+            await client.CallAsync(
+                PeerProtocol.CreateLegacyUpdateIdCall(id, update.Requester),
+                settings.FailureTimeout,
+                stop
+            );
+            _lastLegacyUpdateId = id;
         }
     }
 }

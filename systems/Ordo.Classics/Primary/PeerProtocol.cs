@@ -8,20 +8,20 @@ namespace Ordo.Classics.Primary;
 /// Each message between Ordo servers is one call that returns nil. Its parameters are integers: the sender, the number
 /// of configured servers, and then the fields of the message.
 /// </remarks>
-internal sealed class PeerProtocol(Protocol protocol, NodeSettings settings)
+internal sealed class PeerProtocol(OrderingProtocol protocol, NodeSettings settings)
 {
     /// <summary>An Ordo server rejects a call with this fault code. Any other code reveals a foreign server.</summary>
-    public const int RejectedCode = 409;
+    public const int RejectedFaultCode = 409;
 
     private const string UpdateIdMethod = "update_id";
     private const string InsertIntoQueueMethod = "insert_into_queue";
     private const string MulticallMethod = "system.multicall";
-    private const string Prefix = "ordo.";
+    private const string MethodPrefix = "ordo.";
 
-    public static XmlRpcCall PublishedUpdateId(long id, int requester) =>
+    public static XmlRpcCall CreateLegacyUpdateIdCall(long id, int requester) =>
         new(UpdateIdMethod, [$"{id}", $"{requester}"]);
 
-    public XmlRpcCall PublishedInsertIntoQueue() => new(InsertIntoQueueMethod, [settings.Number]);
+    public XmlRpcCall CreateLegacyInsertIntoQueueCall() => new(InsertIntoQueueMethod, [settings.ServerNumber]);
 
     /// <summary>Encodes one message as its own call, and several as a <c>system.multicall</c>.</summary>
     public XmlRpcCall Encode(IReadOnlyList<Message> messages)
@@ -47,7 +47,7 @@ internal sealed class PeerProtocol(Protocol protocol, NodeSettings settings)
     {
         if (call is not { Method: MulticallMethod, Parameters: [List<object?> entries] })
         {
-            return ([DecodeOne(call)], null);
+            return ([DecodeSingleCall(call)], null);
         }
 
         var messages = entries.Select(entry => DecodeOrdoCall(ToCall(entry))).ToList();
@@ -57,57 +57,76 @@ internal sealed class PeerProtocol(Protocol protocol, NodeSettings settings)
     private XmlRpcCall Encode(Message message) =>
         message switch
         {
-            InsertIntoQueue m => Call("insert_into_queue", m.View, m.Request),
-            UpdateId m => Call("update_id", [m.View, m.Id, m.Requester, Flag(m.IsCommitted), .. m.Requests]),
-            UpdateAck m => Call("update_ack", m.View, m.Id, m.LastId),
-            Prepare m => Call("prepare", m.View),
-            Promise m => Call("promise", m.View, m.LastId),
-            Probe m => Call("probe", m.Incarnation),
-            Status m => Call("status", m.Incarnation, Flag(m.HasState), Flag(m.HasPrimary), m.View, m.LastId),
-            Join m => Call("join", m.Epoch.Number, m.Epoch.Base, Flag(m.IsResponse)),
-            MulticastRequest m => Call("multicast", m.Epoch.Number, m.Epoch.Base, m.Sequence, m.Time, m.Request),
-            MulticastRequestAck m => Call(
+            InsertIntoQueue m => CreateCall("insert_into_queue", m.View, m.RequestId),
+            UpdateId m => CreateCall(
+                "update_id",
+                [m.View, m.Id, m.Requester, EncodeBool(m.IsCommitted), .. m.RequestIds]
+            ),
+            UpdateAck m => CreateCall("update_ack", m.View, m.Id, m.LastId),
+            Prepare m => CreateCall("prepare", m.View),
+            Promise m => CreateCall("promise", m.View, m.LastId),
+            StatusRequest m => CreateCall("probe", m.Incarnation),
+            StatusResponse m => CreateCall(
+                "status",
+                m.Incarnation,
+                EncodeBool(m.HasState),
+                EncodeBool(m.HasPrimary),
+                m.View,
+                m.LastId
+            ),
+            JoinEpochMessage m => CreateCall("join", m.Epoch.Number, m.Epoch.BaseId, EncodeBool(m.IsResponse)),
+            MulticastRequest m => CreateCall(
+                "multicast",
+                m.Epoch.Number,
+                m.Epoch.BaseId,
+                m.SequenceNumber,
+                m.LogicalTime,
+                m.RequestId
+            ),
+            MulticastRequestAck m => CreateCall(
                 "multicast_ack",
-                [m.Epoch.Number, m.Epoch.Base, m.Sequence, m.Clock, m.Time, m.Requester]
+                [m.Epoch.Number, m.Epoch.BaseId, m.SequenceNumber, m.Clock, m.LogicalTime, m.Requester]
             ),
             _ => throw new ArgumentException($"{message} is not a message between Ordo servers.", nameof(message)),
         };
 
-    private XmlRpcCall Call(string name, params long[] fields) =>
-        new(Prefix + name, [settings.Number, settings.Servers, .. fields.Cast<object>()]);
+    private XmlRpcCall CreateCall(string name, params long[] fields) =>
+        new(MethodPrefix + name, [settings.ServerNumber, settings.ServerCount, .. fields.Cast<object>()]);
 
-    private (int Sender, Message Message) DecodeOne(XmlRpcCall call) =>
+    private (int Sender, Message Message) DecodeSingleCall(XmlRpcCall call) =>
         call.Method switch
         {
-            UpdateIdMethod when protocol == Protocol.Primary => Numbers(call) is [var id, var requester]
-                ? (PrimaryBackupNode.FirstServer, new ForeignUpdateId(id, Server(requester)))
-                : throw Rejected("update_id takes the new ID and the requesting server."),
-            InsertIntoQueueMethod when protocol == Protocol.Primary => Numbers(call) is [var requester]
-                ? (Peer(requester), new ForeignInsertIntoQueue())
-                : throw Rejected("insert_into_queue takes the requesting server."),
-            _ when call.Method.StartsWith(Prefix, StringComparison.Ordinal) => DecodeOrdoCall(call),
+            UpdateIdMethod when protocol == OrderingProtocol.Primary => ParseParameters(call) is [var id, var requester]
+                ? (PrimaryBackupNode.InitialPrimary, new LegacyUpdateId(id, ToServerNumber(requester)))
+                : throw CreateRejection("update_id takes the new ID and the requesting server."),
+            InsertIntoQueueMethod when protocol == OrderingProtocol.Primary => ParseParameters(call) is [var requester]
+                ? (ToPeerNumber(requester), new LegacyInsertIntoQueue())
+                : throw CreateRejection("insert_into_queue takes the requesting server."),
+            _ when call.Method.StartsWith(MethodPrefix, StringComparison.Ordinal) => DecodeOrdoCall(call),
             _ => throw XmlRpcFaultException.NotSupported(call.Method),
         };
 
     private (int Sender, Message Message) DecodeOrdoCall(XmlRpcCall call)
     {
-        if (Numbers(call) is not [var sender, var servers, .. var fields])
+        if (ParseParameters(call) is not [var sender, var serverCount, .. var fields])
         {
-            throw Rejected($"{call.Method} starts with the sender and the number of servers.");
+            throw CreateRejection($"{call.Method} starts with the sender and the number of servers.");
         }
 
-        if (servers != settings.Servers)
+        if (serverCount != settings.ServerCount)
         {
-            throw Rejected($"NO_OF_SERVERS is {settings.Servers} here, not {servers}. Use one configuration for all.");
+            throw CreateRejection(
+                $"NO_OF_SERVERS is {settings.ServerCount} here, not {serverCount}. Use one configuration for all."
+            );
         }
 
-        var message = DecodeFields(call.Method[Prefix.Length..], fields);
-        if ((message is EpochMessage) != (protocol == Protocol.Multicast))
+        var message = DecodeFields(call.Method[MethodPrefix.Length..], fields);
+        if ((message is EpochMessage) != (protocol == OrderingProtocol.Multicast))
         {
-            throw Rejected("The servers run different protocols. Start all of them with the same --protocol.");
+            throw CreateRejection("The servers run different protocols. Start all of them with the same --protocol.");
         }
 
-        return (Peer(sender), message);
+        return (ToPeerNumber(sender), message);
     }
 
     private Message DecodeFields(string name, long[] fields) =>
@@ -115,25 +134,28 @@ internal sealed class PeerProtocol(Protocol protocol, NodeSettings settings)
         {
             ("insert_into_queue", [var view, var request]) => new InsertIntoQueue(view, request),
             ("update_id", [> 0 and var view, var id, var requester, var committed, .. var requests])
-                when requests.Length <= RequestQueue.MaxBatch => new UpdateId(
+                when requests.Length <= RequestQueue.MaxBatchSize => new UpdateId(
                 view,
                 id,
-                Server(requester),
+                ToServerNumber(requester),
                 requests,
                 committed != 0
             ),
             ("update_ack", [var view, var id, var lastId]) => new UpdateAck(view, id, lastId),
             ("prepare", [> 0 and var view]) => new Prepare(view),
             ("promise", [var view, var lastId]) => new Promise(view, lastId),
-            ("probe", [var incarnation]) => new Probe(incarnation),
-            ("status", [var incarnation, var hasState, var hasPrimary, var view, var lastId]) => new Status(
+            ("probe", [var incarnation]) => new StatusRequest(incarnation),
+            ("status", [var incarnation, var hasState, var hasPrimary, var view, var lastId]) => new StatusResponse(
                 incarnation,
                 hasState != 0,
                 hasPrimary != 0,
                 view,
                 lastId
             ),
-            ("join", [var epoch, var baseId, var isResponse]) => new Join(new Epoch(epoch, baseId), isResponse != 0),
+            ("join", [var epoch, var baseId, var isResponse]) => new JoinEpochMessage(
+                new Epoch(epoch, baseId),
+                isResponse != 0
+            ),
             ("multicast", [var epoch, var baseId, var sequence, var time, var request]) => new MulticastRequest(
                 new Epoch(epoch, baseId),
                 sequence,
@@ -141,38 +163,40 @@ internal sealed class PeerProtocol(Protocol protocol, NodeSettings settings)
                 request
             ),
             ("multicast_ack", [var epoch, var baseId, var sequence, var clock, var time, var requester]) =>
-                new MulticastRequestAck(new Epoch(epoch, baseId), sequence, clock, time, Server(requester)),
-            _ => throw Rejected($"{Prefix}{name} is unknown, or its parameters are invalid."),
+                new MulticastRequestAck(new Epoch(epoch, baseId), sequence, clock, time, ToServerNumber(requester)),
+            _ => throw CreateRejection($"{MethodPrefix}{name} is unknown, or its parameters are invalid."),
         };
 
-    private int Server(long number) =>
-        number >= 1 && number <= settings.Servers
+    private int ToServerNumber(long number) =>
+        number >= 1 && number <= settings.ServerCount
             ? (int)number
-            : throw Rejected($"There is no server {number}. Use 1 to {settings.Servers}.");
+            : throw CreateRejection($"There is no server {number}. Use 1 to {settings.ServerCount}.");
 
-    private int Peer(long number) =>
-        number != settings.Number ? Server(number) : throw Rejected($"This is server {number}. Name another server.");
+    private int ToPeerNumber(long number) =>
+        number != settings.ServerNumber
+            ? ToServerNumber(number)
+            : throw CreateRejection($"This is server {number}. Name another server.");
 
-    private static long Flag(bool value) => value ? 1 : 0;
+    private static long EncodeBool(bool value) => value ? 1 : 0;
 
-    private static long[] Numbers(XmlRpcCall call) => [.. call.Parameters.Select(Number)];
+    private static long[] ParseParameters(XmlRpcCall call) => [.. call.Parameters.Select(ParseParameter)];
 
     /// <summary>The published methods pass some numbers as strings.</summary>
-    private static long Number(object? parameter) =>
+    private static long ParseParameter(object? parameter) =>
         long.TryParse($"{parameter}", NumberStyles.None, CultureInfo.InvariantCulture, out var number)
-        && number <= JumpLimiter.MaxNumber
+        && number <= NumberJumpFilter.MaxNumber
             ? number
-            : throw Rejected($"Every parameter must be an integer from 0 to {JumpLimiter.MaxNumber}.");
+            : throw CreateRejection($"Every parameter must be an integer from 0 to {NumberJumpFilter.MaxNumber}.");
 
     private static XmlRpcCall ToCall(object? entry) =>
         entry is Dictionary<string, object?> members
         && members.GetValueOrDefault("methodName") is string method
-        && method.StartsWith(Prefix, StringComparison.Ordinal)
+        && method.StartsWith(MethodPrefix, StringComparison.Ordinal)
         && members.GetValueOrDefault("params") is List<object?> parameters
             ? new XmlRpcCall(method, parameters)
-            : throw Rejected(
-                $"Each entry of {MulticallMethod} needs params and a methodName that starts with '{Prefix}'."
+            : throw CreateRejection(
+                $"Each entry of {MulticallMethod} needs params and a methodName that starts with '{MethodPrefix}'."
             );
 
-    private static XmlRpcFaultException Rejected(string reason) => new(reason, RejectedCode);
+    private static XmlRpcFaultException CreateRejection(string reason) => new(reason, RejectedFaultCode);
 }

@@ -11,20 +11,20 @@ namespace Ordo.Classics.Primary;
 /// <summary><c>ordo classic primary</c>: the controller, a single server, and the client.</summary>
 internal static class PrimaryCommand
 {
-    private const string LogFile = "log.txt";
-    private const string DetailsMethod = "get_all_server_details";
+    private const string LogFileName = "log.txt";
+    private const string ServerDetailsMethod = "get_all_server_details";
 
     /// <summary>This is longer than a server lets a request wait, so that the server's explanation arrives.</summary>
     private static readonly TimeSpan ClientTimeout = TimeSpan.FromMinutes(3);
 
-    public static Verb Create()
+    public static CliCommand Create()
     {
         var options = new SharedOptions();
         var processes = new Option<bool>("--processes")
         {
             Description = "Run each server in its own process, so that any of them can be killed.",
         };
-        var command = new Verb(
+        var command = new CliCommand(
             "primary",
             "Issues IDs over XML-RPC by primary-based total order broadcast. A client can call get_id on any server.",
             "ordo classic primary",
@@ -34,16 +34,16 @@ internal static class PrimaryCommand
         )
         {
             processes,
-            CreateServer(),
-            CreateClient(),
+            CreateServerCommand(),
+            CreateClientCommand(),
         };
         options.AddTo(command);
-        command.SetServer(
-            (parsed, stop) =>
+        command.SetServerAction(
+            (parseResult, stop) =>
                 RunControllerAsync(
-                    options.Read(parsed),
-                    parsed.GetValue(processes) ? options.ToArguments(parsed) : null,
-                    parsed.InvocationConfiguration.Output,
+                    options.Read(parseResult),
+                    parseResult.GetValue(processes) ? options.ToArguments(parseResult) : null,
+                    parseResult.InvocationConfiguration.Output,
                     stop
                 )
         );
@@ -65,75 +65,78 @@ internal static class PrimaryCommand
         if (processArguments is null)
         {
             // Each server connects to every other one. It also has two ports, a journal and a few clients.
-            FileDescriptors.Require(connections: config.Servers * (config.Servers + 5), config.Servers);
+            FileDescriptorLimit.EnsureSufficient(
+                connectionCount: config.ServerCount * (config.ServerCount + 5),
+                config.ServerCount
+            );
         }
 
-        await using var log = new ServerLog(console, LogFile);
+        await using var log = new ServerLog(console, LogFileName);
         await using var controller = await ListenAsControllerAsync(config, stop);
         log.Info($"Controller Node started on {config.Address}:{config.ControllerPort}");
-        options.Data.PrepareRun(options.Protocol, config.Servers);
-        log.Info($"Starting {config.Servers} servers");
+        options.DataDirectory.SynchronizeServerStates(options.Protocol, config.ServerCount);
+        log.Info($"Starting {config.ServerCount} servers");
         if (processArguments is null)
         {
             await Parallel.ForEachAsync(
-                config.Numbers,
-                new ParallelOptions { CancellationToken = stop, MaxDegreeOfParallelism = config.Servers },
+                config.ServerNumbers,
+                new ParallelOptions { CancellationToken = stop, MaxDegreeOfParallelism = config.ServerCount },
                 async (number, cancellation) => await IdServer.RunAsync(number, options, log, cancellation)
             );
             return;
         }
 
-        var commands = config.Numbers.Select(number =>
-            (string[])[SystemVerb.Name, "primary", "server", $"{number}", .. processArguments]
+        var commands = config.ServerNumbers.Select(number =>
+            (string[])[SystemCommand.Name, "primary", "server", $"{number}", .. processArguments]
         );
-        await using var servers = new ServerProcesses(commands, (_, line) => log.WriteLine(line));
-        await servers.EndedAsync(stop);
+        await using var servers = new ServerProcessGroup(commands, (_, line) => log.WriteLine(line));
+        await servers.WaitUntilStoppedAsync(stop);
     }
 
-    private static Task<ServerPorts> ListenAsControllerAsync(PrimaryConfig config, CancellationToken stop)
+    private static Task<KestrelHost> ListenAsControllerAsync(PrimaryConfig config, CancellationToken stop)
     {
-        var details = config.Numbers.ToDictionary(
+        var details = config.ServerNumbers.ToDictionary(
             server => $"{server}",
-            object? (server) => new object[] { config.Address, config.InternalPortOf(server) }
+            object? (server) => new object[] { config.Address, config.GetInternalPort(server) }
         );
-        return XmlRpcPort.ListenAsync(
+        return XmlRpcServer.ListenAsync(
             new IPEndPoint(config.Host, config.ControllerPort),
             (call, _) =>
-                call.Method == DetailsMethod
+                call.Method == ServerDetailsMethod
                     ? Task.FromResult<object?>(details)
                     : throw XmlRpcFaultException.NotSupported(call.Method),
             stop
         );
     }
 
-    private static Verb CreateServer()
+    private static CliCommand CreateServerCommand()
     {
-        var number = VerbOptions.NumberArgument("N", "The number of the server.", 1, PrimaryConfig.MaxServers);
+        var number = CliOptions.NumberArgument("N", "The number of the server.", 1, PrimaryConfig.MaxServers);
         var options = new SharedOptions();
-        var command = new Verb("server", "Runs one of the servers.", "ordo classic primary server 2") { number };
+        var command = new CliCommand("server", "Runs one of the servers.", "ordo classic primary server 2") { number };
         options.AddTo(command);
-        command.SetServer(
-            async (parsed, stop) =>
+        command.SetServerAction(
+            async (parseResult, stop) =>
             {
-                var serverOptions = options.Read(parsed);
-                var server = parsed.GetRequiredValue(number);
-                if (server > serverOptions.Config.Servers)
+                var serverOptions = options.Read(parseResult);
+                var server = parseResult.GetRequiredValue(number);
+                if (server > serverOptions.Config.ServerCount)
                 {
                     throw new CommandException(
-                        $"There is no server {server}. Use 1 to {serverOptions.Config.Servers}.",
-                        CommandException.Usage
+                        $"There is no server {server}. Use 1 to {serverOptions.Config.ServerCount}.",
+                        CommandException.UsageExitCode
                     );
                 }
 
-                await using var log = new ServerLog(parsed.InvocationConfiguration.Output);
+                await using var log = new ServerLog(parseResult.InvocationConfiguration.Output);
                 await IdServer.RunAsync(server, serverOptions, log, stop);
             }
         );
         return command;
     }
 
-    private static Verb CreateClient() =>
-        ServerVerb.CreateClient(
+    private static CliCommand CreateClientCommand() =>
+        ServerCommandHelpers.CreateClientCommand(
             "Requests one ID from a server.",
             "ordo classic primary client 127.0.0.1 6485",
             async (server, output, cancellation) =>
@@ -162,7 +165,7 @@ internal static class PrimaryCommand
         catch (IOException)
         {
             throw new CommandException(
-                $"No server responds at {server}. Try another one, or start them with 'ordo {SystemVerb.Name} primary'."
+                $"No server responds at {server}. Try another one, or start them with 'ordo {SystemCommand.Name} primary'."
             );
         }
     }
@@ -191,7 +194,7 @@ internal static class PrimaryCommand
             DefaultValueFactory = _ => "primary",
         }.AcceptOnlyFromAmong("primary", "multicast");
 
-        private readonly Option<TimeSpan?> _failureTimeout = VerbOptions.Seconds(
+        private readonly Option<TimeSpan?> _failureTimeout = CliOptions.SecondsOption(
             "--failure-timeout",
             "How long a server may be silent before the others consider it down. Default 1.",
             min: 0.5,
@@ -202,26 +205,26 @@ internal static class PrimaryCommand
 
         public void AddTo(Command command) => Array.ForEach(All, command.Add);
 
-        public ServerOptions Read(ParseResult parsed)
+        public ServerOptions Read(ParseResult parseResult)
         {
             // The controller has already printed the warnings for the processes that it starts.
-            var isChildProcess = parsed.Tokens.Any(token => token.Value == ParentPipe.Word);
-            Action<string> warn = isChildProcess ? _ => { } : ErrorLine.Tell;
+            var isChildProcess = parseResult.Tokens.Any(token => token.Value == ParentWatcher.ChildArgument);
+            Action<string> warn = isChildProcess ? _ => { } : StandardError.WriteLine;
             return new ServerOptions(
-                PrimaryConfig.Read(parsed.GetValue(_config), warn),
-                new DataDirectory(parsed.GetRequiredValue(_data)),
-                Enum.Parse<Protocol>(parsed.GetRequiredValue(_protocol), ignoreCase: true),
-                parsed.GetValue(_failureTimeout) ?? NodeSettings.DefaultFailureTimeout
+                PrimaryConfig.Read(parseResult.GetValue(_config), warn),
+                new DataDirectory(parseResult.GetRequiredValue(_data)),
+                Enum.Parse<OrderingProtocol>(parseResult.GetRequiredValue(_protocol), ignoreCase: true),
+                parseResult.GetValue(_failureTimeout) ?? NodeSettings.DefaultFailureTimeout
             );
         }
 
         /// <summary>Returns the options that were given, so that they can be passed on to a server's process.</summary>
-        public List<string> ToArguments(ParseResult parsed)
+        public List<string> ToArguments(ParseResult parseResult)
         {
             List<string> arguments = [];
             foreach (var option in All)
             {
-                if (parsed.GetResult(option) is { Tokens: [var value] })
+                if (parseResult.GetResult(option) is { Tokens: [var value] })
                 {
                     arguments.AddRange(option.Name, value.Value);
                 }

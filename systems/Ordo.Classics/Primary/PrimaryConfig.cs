@@ -12,8 +12,8 @@ internal sealed record PrimaryConfig
     /// <summary>The distance from a server's internal port to its client port.</summary>
     public const int ClientPortOffset = 1000;
 
-    private const string DefaultFile = "config.json";
-    private const string Example =
+    private const string DefaultFileName = "config.json";
+    private const string ExampleJson =
         """{"MASTER_ADDRESS": "127.0.0.1", "MASTER_PORT": 3896, "NO_OF_SERVERS": 3, "PORT_START_RANGE": 5485}""";
 
     /// <summary>The original's default is 0.0.0.0. The ports have no authentication, so ours is loopback.</summary>
@@ -21,25 +21,25 @@ internal sealed record PrimaryConfig
 
     public int ControllerPort { get; init; } = 3896;
 
-    public int Servers { get; init; } = 3;
+    public int ServerCount { get; init; } = 3;
 
     public int StartPort { get; init; } = 5485;
 
-    public IEnumerable<int> Numbers => Enumerable.Range(1, Servers);
+    public IEnumerable<int> ServerNumbers => Enumerable.Range(1, ServerCount);
 
     /// <summary>The address on which all ports listen.</summary>
     public IPAddress Host => Address == "localhost" ? IPAddress.Loopback : IPAddress.Parse(Address);
 
-    public int InternalPortOf(int server) => StartPort + server - 1;
+    public int GetInternalPort(int server) => StartPort + server - 1;
 
-    public int ClientPortOf(int server) => InternalPortOf(server) + ClientPortOffset;
+    public int GetClientPort(int server) => GetInternalPort(server) + ClientPortOffset;
 
     /// <summary>Returns where the other servers reach a server.</summary>
-    public Uri InternalUriOf(int server)
+    public Uri GetInternalUri(int server)
     {
-        var listensEverywhere = Host.Equals(IPAddress.Any) || Host.Equals(IPAddress.IPv6Any);
+        var isWildcardAddress = Host.Equals(IPAddress.Any) || Host.Equals(IPAddress.IPv6Any);
         return new Uri(
-            $"http://{new IPEndPoint(listensEverywhere ? IPAddress.Loopback : Host, InternalPortOf(server))}"
+            $"http://{new IPEndPoint(isWildcardAddress ? IPAddress.Loopback : Host, GetInternalPort(server))}"
         );
     }
 
@@ -49,12 +49,12 @@ internal sealed record PrimaryConfig
     /// <exception cref="CommandException">The file is malformed, or a value is invalid.</exception>
     public static PrimaryConfig Read(string? path, Action<string> warn)
     {
-        if (path is null && !File.Exists(DefaultFile))
+        if (path is null && !File.Exists(DefaultFileName))
         {
             return new PrimaryConfig();
         }
 
-        path ??= DefaultFile;
+        path ??= DefaultFileName;
         try
         {
             using var document = JsonDocument.Parse(File.ReadAllText(path));
@@ -63,12 +63,14 @@ internal sealed record PrimaryConfig
         }
         catch (JsonException error)
         {
-            throw new CommandException($"{path}, line {(error.LineNumber ?? 0) + 1}: expected JSON such as {Example}.");
+            throw new CommandException(
+                $"{path}, line {(error.LineNumber ?? 0) + 1}: expected JSON such as {ExampleJson}."
+            );
         }
         catch (InvalidOperationException)
         {
             // The JSON is not an object, or one of its strings is not valid Unicode.
-            throw new CommandException($"{path}: expected a JSON object such as {Example}.");
+            throw new CommandException($"{path}: expected a JSON object such as {ExampleJson}.");
         }
     }
 
@@ -86,7 +88,7 @@ internal sealed record PrimaryConfig
                     config = config with { ControllerPort = ReadInteger(property) };
                     break;
                 case "NO_OF_SERVERS":
-                    config = config with { Servers = ReadInteger(property) };
+                    config = config with { ServerCount = ReadInteger(property) };
                     break;
                 case "PORT_START_RANGE":
                     config = config with { StartPort = ReadInteger(property) };
@@ -105,14 +107,14 @@ internal sealed record PrimaryConfig
         string ReadString(JsonProperty property) =>
             property.Value.ValueKind == JsonValueKind.String
                 ? property.Value.GetString()!
-                : throw WrongType(property, "a string in double quotes");
+                : throw CreateTypeError(property, "a string in double quotes");
 
         int ReadInteger(JsonProperty property) =>
             property.Value.ValueKind == JsonValueKind.Number && property.Value.TryGetInt32(out var number)
                 ? number
-                : throw WrongType(property, "a 32-bit integer without quotes");
+                : throw CreateTypeError(property, "a 32-bit integer without quotes");
 
-        CommandException WrongType(JsonProperty property, string expected) =>
+        CommandException CreateTypeError(JsonProperty property, string expected) =>
             new($"{path}: {property.Name} is {property.Value.GetRawText()}. Use {expected}.");
     }
 
@@ -123,18 +125,18 @@ internal sealed record PrimaryConfig
             return $"MASTER_ADDRESS is '{Address}'. Use an IP address or localhost.";
         }
 
-        if (Servers is < 1 or > MaxServers)
+        if (ServerCount is < 1 or > MaxServers)
         {
-            return $"NO_OF_SERVERS is {Servers}. Use 1 to {MaxServers}.";
+            return $"NO_OF_SERVERS is {ServerCount}. Use 1 to {MaxServers}.";
         }
 
-        var maxStartPort = IPEndPoint.MaxPort - ClientPortOffset - Servers + 1;
+        var maxStartPort = IPEndPoint.MaxPort - ClientPortOffset - ServerCount + 1;
         if (StartPort < 1 || StartPort > maxStartPort)
         {
             return $"PORT_START_RANGE is {StartPort}. Use 1 to {maxStartPort}.";
         }
 
-        var serverPorts = Numbers.Select(InternalPortOf).Concat(Numbers.Select(ClientPortOf));
+        var serverPorts = ServerNumbers.Select(GetInternalPort).Concat(ServerNumbers.Select(GetClientPort));
         if (ControllerPort is < 1 or > IPEndPoint.MaxPort || serverPorts.Contains(ControllerPort))
         {
             return $"MASTER_PORT is {ControllerPort}. Use a port from 1 to {IPEndPoint.MaxPort} that no server uses.";

@@ -6,7 +6,7 @@ namespace Ordo.Classics.Primary;
 /// <summary>Writes lines in the original's format to the console and, in the controller, also to a file.</summary>
 internal sealed class ServerLog : IAsyncDisposable
 {
-    private static readonly LinePrinterOptions PrinterOptions = new() { MaxWaiting = 100_000 };
+    private static readonly LinePrinterOptions PrinterOptions = new() { MaxQueuedLines = 100_000 };
 
     private readonly StreamWriter? _file;
     private readonly LinePrinter[] _printers;

@@ -10,11 +10,11 @@ namespace Ordo.Classics.Primary;
 internal sealed record XmlRpcCall(string Method, IReadOnlyList<object?> Parameters);
 
 /// <summary>An XML-RPC fault, which a method throws and a client receives.</summary>
-internal sealed class XmlRpcFaultException(string message, long code = XmlRpcFaultException.GeneralCode)
+internal sealed class XmlRpcFaultException(string message, long code = XmlRpcFaultException.DefaultFaultCode)
     : Exception(message)
 {
     /// <summary>The code that Python's server uses for every error.</summary>
-    public const int GeneralCode = 1;
+    public const int DefaultFaultCode = 1;
 
     public long Code { get; } = code;
 
@@ -50,7 +50,7 @@ internal static class XmlRpc
     public static XmlRpcCall ReadCall(byte[] body)
     {
         var call = Read(body, "methodCall");
-        return new XmlRpcCall(Child(call, "methodName").Value, ReadParameters(call));
+        return new XmlRpcCall(GetRequiredChild(call, "methodName").Value, ReadParameters(call));
     }
 
     /// <exception cref="XmlException">The body is not an XML-RPC response.</exception>
@@ -63,10 +63,10 @@ internal static class XmlRpc
             return ReadParameters(response).FirstOrDefault();
         }
 
-        var members = ReadValue(Child(fault, "value")) as Dictionary<string, object?> ?? [];
+        var members = ReadValue(GetRequiredChild(fault, "value")) as Dictionary<string, object?> ?? [];
         throw new XmlRpcFaultException(
             $"{members.GetValueOrDefault("faultString")}",
-            members.GetValueOrDefault("faultCode") as long? ?? XmlRpcFaultException.GeneralCode
+            members.GetValueOrDefault("faultCode") as long? ?? XmlRpcFaultException.DefaultFaultCode
         );
     }
 
@@ -121,7 +121,12 @@ internal static class XmlRpc
     }
 
     private static List<object?> ReadParameters(XElement parent) =>
-        [.. parent.Elements("params").Elements("param").Select(parameter => ReadValue(Child(parameter, "value")))];
+        [
+            .. parent
+                .Elements("params")
+                .Elements("param")
+                .Select(parameter => ReadValue(GetRequiredChild(parameter, "value"))),
+        ];
 
     private static object? ReadValue(XElement value)
     {
@@ -134,7 +139,7 @@ internal static class XmlRpc
         {
             "nil" => null,
             "int" or "i4" or "i8" => ReadInteger(typed.Value),
-            "array" => Child(typed, "data").Elements("value").Select(ReadValue).ToList(),
+            "array" => GetRequiredChild(typed, "data").Elements("value").Select(ReadValue).ToList(),
             "struct" => ReadStruct(typed),
             _ => typed.Value,
         };
@@ -150,12 +155,12 @@ internal static class XmlRpc
         Dictionary<string, object?> members = [];
         foreach (var member in element.Elements("member"))
         {
-            members[Child(member, "name").Value] = ReadValue(Child(member, "value"));
+            members[GetRequiredChild(member, "name").Value] = ReadValue(GetRequiredChild(member, "value"));
         }
 
         return members;
     }
 
-    private static XElement Child(XElement parent, string name) =>
+    private static XElement GetRequiredChild(XElement parent, string name) =>
         parent.Element(name) ?? throw new XmlException($"The element {parent.Name.LocalName} must contain {name}.");
 }

@@ -9,34 +9,37 @@ namespace Ordo.Classics.Raft;
 internal sealed record PeerCall(MemberId To, RaftMessage Message, IMessage Request)
 {
     /// <summary>What the answer to a <see cref="RequestVoteRequest"/> says to the machine.</summary>
-    public RaftMessage Read(RequestVoteResponse answer) =>
-        new VoteReply(new(Math.Max(answer.Term, Message.Term.Value)), answer.Result);
+    public RaftMessage ToRaftMessage(RequestVoteResponse response) =>
+        new VoteReply(new(Math.Max(response.Term, Message.Term.Value)), response.Result);
 
     /// <summary>What the answer to an <see cref="AppendEntriesRequest"/> says to the machine.</summary>
     /// <remarks>
     /// The commit index of a heartbeat is never beyond what the follower has acknowledged, and is what it was asked
     /// for.
     /// </remarks>
-    public RaftMessage Read(AppendEntriesResponse answer) =>
-        (Message, answer.Success) switch
+    public RaftMessage ToRaftMessage(AppendEntriesResponse response) =>
+        (Message, response.Success) switch
         {
-            _ when answer.Term > Message.Term.Value => new VoteReply(new(answer.Term), Granted: false), // Nothing else of it counts.
-            (Heartbeat beat, true) => new HeartbeatReply(
-                beat.Term,
-                beat.Round,
-                Received: beat.Commit,
-                Match: beat.Commit
+            _ when response.Term > Message.Term.Value => new VoteReply(new(response.Term), Granted: false), // Nothing else of it counts.
+            (Heartbeat heartbeat, true) => new HeartbeatReply(
+                heartbeat.Term,
+                heartbeat.Round,
+                ReceivedIndex: heartbeat.LeaderCommit,
+                MatchIndex: heartbeat.LeaderCommit
             ),
-            (Heartbeat { Commit.Value: > 0 } beat, false) => new AppendRejected(
-                beat.Term,
-                beat.Commit,
+            (Heartbeat { LeaderCommit.Value: > 0 } heartbeat, false) => new AppendRejected(
+                heartbeat.Term,
+                heartbeat.LeaderCommit,
                 default,
                 default
             ),
-            (AppendRequest append, true) => new AppendAccepted(append.Term, append.Previous + append.Entries.Length),
-            (AppendRequest { Previous.Value: > 0 } append, false) => new AppendRejected(
+            (AppendRequest append, true) => new AppendAccepted(
                 append.Term,
-                append.Previous,
+                append.PrevLogIndex + append.Entries.Length
+            ),
+            (AppendRequest { PrevLogIndex.Value: > 0 } append, false) => new AppendRejected(
+                append.Term,
+                append.PrevLogIndex,
                 default,
                 default
             ),

@@ -10,11 +10,11 @@ namespace Ordo.Classics.Raft;
 /// <summary>The interactive client. It outlives wrong lines, and servers that are not there.</summary>
 internal sealed class RaftClient(TextReader input, TextWriter output) : IDisposable
 {
-    private const string Commands =
+    private const string UsageText =
         "Commands: connect <address> <port>, getleader, suspend <seconds>, setval <key> <value>, getval <key>, quit.";
 
     /// <summary>A server may take five seconds for a value, and another one before it as much to pass it on.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(12);
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(12);
 
     private HostAndPort? _server;
     private GrpcChannel? _channel;
@@ -26,13 +26,13 @@ internal sealed class RaftClient(TextReader input, TextWriter output) : IDisposa
         try
         {
             while (
-                await ReadAsync(stop) is { } line
-                && line.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries) is not ["quit"] and var words
+                await ReadLineAsync(stop) is { } line
+                && line.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries) is not ["quit"] and var arguments
             )
             {
-                if (await AnswerAsync(words, stop) is { } answer)
+                if (await ExecuteCommandAsync(arguments, stop) is { } response)
                 {
-                    output.WriteLine(answer);
+                    output.WriteLine(response);
                 }
             }
         }
@@ -46,7 +46,7 @@ internal sealed class RaftClient(TextReader input, TextWriter output) : IDisposa
 
     public void Dispose() => _channel?.Dispose();
 
-    private async Task<string?> ReadAsync(CancellationToken stop)
+    private async Task<string?> ReadLineAsync(CancellationToken stop)
     {
         output.Write("> ");
         output.Flush();
@@ -54,9 +54,9 @@ internal sealed class RaftClient(TextReader input, TextWriter output) : IDisposa
     }
 
     /// <summary>What there is to say to a line; null for nothing.</summary>
-    private async Task<string?> AnswerAsync(string[] words, CancellationToken stop)
+    private async Task<string?> ExecuteCommandAsync(string[] arguments, CancellationToken stop)
     {
-        switch (words)
+        switch (arguments)
         {
             case []:
                 return null;
@@ -70,27 +70,27 @@ internal sealed class RaftClient(TextReader input, TextWriter output) : IDisposa
 
         try
         {
-            return await AskAsync(
+            return await CallServerAsync(
                 new RaftService.RaftServiceClient(_channel),
-                words,
-                new CallOptions(deadline: DateTime.UtcNow + Patience, cancellationToken: stop)
+                arguments,
+                new CallOptions(deadline: DateTime.UtcNow + RequestTimeout, cancellationToken: stop)
             );
         }
         catch (RpcException failure) when (!stop.IsCancellationRequested)
         {
-            return failure.Status is { DebugException: null, Detail: { Length: > 0 } told }
-                ? told
+            return failure.Status is { DebugException: null, Detail: { Length: > 0 } detail }
+                ? detail
                 : $"The server {_server} is unavailable";
         }
     }
 
-    private static async Task<string?> AskAsync(
+    private static async Task<string?> CallServerAsync(
         RaftService.RaftServiceClient server,
-        string[] words,
+        string[] arguments,
         CallOptions options
     )
     {
-        switch (words)
+        switch (arguments)
         {
             case ["getleader"]:
                 var leader = await server.GetLeaderAsync(new GetLeaderRequest(), options);
@@ -107,23 +107,23 @@ internal sealed class RaftClient(TextReader input, TextWriter output) : IDisposa
             case ["getval", var key]:
                 return
                     await server.GetValAsync(new GetValRequest { Key = key }, options)
-                        is { Success: true, Value: var found }
-                    ? found
+                        is { Success: true, Value: var storedValue }
+                    ? storedValue
                     : "None";
             default:
-                return Commands;
+                return UsageText;
         }
     }
 
     private string? Connect(string host, string port)
     {
-        if (!HostAndPort.TryCreate(host, port, out var server, out var problem))
+        if (!HostAndPort.TryCreate(host, port, out var server, out var error))
         {
-            return problem;
+            return error;
         }
 
         _channel?.Dispose();
-        (_server, _channel) = (server, ServerChannel.To(server.ToUri()));
+        (_server, _channel) = (server, GrpcChannelFactory.Create(server.ToUri()));
         return null;
     }
 }

@@ -10,7 +10,7 @@ namespace Ordo.Classics.Raft;
 internal static class RaftCommand
 {
     /// <summary>Builds the verb.</summary>
-    public static Verb Create()
+    public static CliCommand Create()
     {
         var id = new Argument<int?>("id")
         {
@@ -18,7 +18,7 @@ internal static class RaftCommand
                 "Which server of the configuration this is; without one, each is started in a process of its own.",
             HelpName = "ID",
             Arity = ArgumentArity.ZeroOrOne,
-            CustomParser = result => (int?)VerbOptions.ParseNumber(result, "ID", 0, int.MaxValue),
+            CustomParser = result => (int?)CliOptions.ParseNumber(result, "ID", 0, int.MaxValue),
         };
         var config = new Option<string>("--config")
         {
@@ -26,7 +26,7 @@ internal static class RaftCommand
             HelpName = "FILE",
             DefaultValueFactory = _ => "config.conf",
         };
-        var verb = new Verb(
+        var command = new CliCommand(
             "raft",
             "Runs one server of a Raft cluster that keeps nothing: a lab, which shows elections and its log. Ctrl-C ends it.",
             "ordo classic raft",
@@ -36,58 +36,64 @@ internal static class RaftCommand
         {
             id,
             config,
-            CreateClient(),
+            CreateClientCommand(),
         };
-        verb.SetServer(
-            async (parsed, stop) =>
+        command.SetServerAction(
+            async (parseResult, stop) =>
             {
-                var path = parsed.GetRequiredValue(config);
-                await using var printer = new LinePrinter(parsed.InvocationConfiguration.Output);
-                if (parsed.GetValue(id) is not { } number)
+                var path = parseResult.GetRequiredValue(config);
+                await using var printer = new LinePrinter(parseResult.InvocationConfiguration.Output);
+                if (parseResult.GetValue(id) is not { } number)
                 {
-                    await ServerProcesses.RunAllAsync(path, RaftConfig.Default, WordsOfAll, printer, stop);
+                    await ServerProcessGroup.RunAllAsync(
+                        path,
+                        RaftConfig.DefaultContents,
+                        GetServerArguments,
+                        printer,
+                        stop
+                    );
                     return;
                 }
 
                 var servers = File.Exists(path)
                     ? RaftConfig.Read(path)
                     : throw new CommandException(
-                        $"there is no {path}: 'ordo {SystemVerb.Name} raft' writes one for three servers on this machine."
+                        $"there is no {path}: 'ordo {SystemCommand.Name} raft' writes one for three servers on this machine."
                     );
-                var self = servers.MemberOf(number);
+                var self = servers.FindMemberId(number);
                 await using var server = self.IsNone
                     ? throw new CommandException($"{path} has no server {number}.")
-                    : new NodeServer(servers, self, printer.Print);
+                    : new RaftLabServer(servers, self, printer.Print);
                 await server.RunAsync(stop);
             }
         );
-        return verb;
+        return command;
 
-        static IEnumerable<(int Number, IReadOnlyList<string> Words)> WordsOfAll(string path)
+        static IEnumerable<(int Number, IReadOnlyList<string> Arguments)> GetServerArguments(string path)
         {
             var servers = RaftConfig.Read(path);
             return servers
                 .Members.Select(member => servers[member].Id)
-                .Select(id => (id, (IReadOnlyList<string>)[SystemVerb.Name, "raft", $"{id}", "--config", path]));
+                .Select(id => (id, (IReadOnlyList<string>)[SystemCommand.Name, "raft", $"{id}", "--config", path]));
         }
     }
 
-    private static Verb CreateClient()
+    private static CliCommand CreateClientCommand()
     {
-        var verb = new Verb(
+        var command = new CliCommand(
             "client",
             "Reads lines and asks a server: connect, getleader, suspend, setval, getval, quit.",
             "ordo classic raft client"
         );
-        verb.SetAction(
-            async (parsed, _) =>
+        command.SetAction(
+            async (parseResult, _) =>
             {
-                using var stop = new StopSignals();
-                using var client = new RaftClient(StandardInput.Reader, parsed.InvocationConfiguration.Output);
+                using var stop = new ShutdownSignals();
+                using var client = new RaftClient(StandardInput.Reader, parseResult.InvocationConfiguration.Output);
                 await client.RunAsync(stop.Token);
                 return 0;
             }
         );
-        return verb;
+        return command;
     }
 }

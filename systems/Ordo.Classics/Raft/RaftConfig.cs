@@ -6,7 +6,7 @@ using Ordo.Primitives;
 namespace Ordo.Classics.Raft;
 
 /// <summary>A server of the configuration.</summary>
-internal sealed record RaftServer(int Id, HostAndPort Address)
+internal sealed record RaftServerConfig(int Id, HostAndPort Address)
 {
     public override string ToString() => $"{Id} {Address}";
 }
@@ -15,23 +15,23 @@ internal sealed record RaftServer(int Id, HostAndPort Address)
 internal sealed class RaftConfig
 {
     /// <summary>What holds in an empty folder.</summary>
-    public const string Default = """
+    public const string DefaultContents = """
         0 127.0.0.1 5000
         1 127.0.0.1 5001
         2 127.0.0.1 5002
 
         """;
 
-    private readonly List<RaftServer> _servers = [];
+    private readonly List<RaftServerConfig> _servers = [];
 
     /// <summary>The machine's names for the servers: their places, from 1 on.</summary>
     public IReadOnlyList<MemberId> Members =>
         [.. Enumerable.Range(1, _servers.Count).Select(number => new MemberId(number))];
 
-    public RaftServer this[MemberId member] => _servers[member.Value - 1];
+    public RaftServerConfig this[MemberId member] => _servers[member.Value - 1];
 
     /// <summary>The server with an id; <see cref="MemberId.None"/> without one.</summary>
-    public MemberId MemberOf(int id) => new(_servers.FindIndex(server => server.Id == id) + 1);
+    public MemberId FindMemberId(int id) => new(_servers.FindIndex(server => server.Id == id) + 1);
 
     /// <exception cref="CommandException">The file cannot be read, or a line is none.</exception>
     public static RaftConfig Read(string path) => Parse(File.ReadLines(path), path);
@@ -45,7 +45,7 @@ internal sealed class RaftConfig
                 ?? throw new CommandException(
                     $"{path}: '{line}' is no server; a line is 'ID ADDRESS PORT', for example '0 127.0.0.1 50000'."
                 );
-            if (!config.MemberOf(server.Id).IsNone)
+            if (!config.FindMemberId(server.Id).IsNone)
             {
                 throw new CommandException($"{path} has two servers {server.Id}.");
             }
@@ -53,16 +53,18 @@ internal sealed class RaftConfig
             config._servers.Add(server);
         }
 
-        return config._servers.Count is >= 1 and <= MemberId.Max
+        return config._servers.Count is >= 1 and <= MemberId.MaxValue
             ? config
-            : throw new CommandException($"{path} has {config._servers.Count} servers; allowed: 1 to {MemberId.Max}.");
+            : throw new CommandException(
+                $"{path} has {config._servers.Count} servers; allowed: 1 to {MemberId.MaxValue}."
+            );
     }
 
-    private static RaftServer? ParseLine(string line) =>
+    private static RaftServerConfig? ParseLine(string line) =>
         line.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries) is [var id, var host, var port]
         && int.TryParse(id, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
         && (host == "localhost" || IPAddress.TryParse(host, out _))
         && HostAndPort.TryCreate(host, port, out var address, out _)
-            ? new RaftServer(number, address)
+            ? new RaftServerConfig(number, address)
             : null;
 }

@@ -9,7 +9,7 @@ internal sealed class DataDirectory
 {
     private const string SequencerName = "sequencer";
     private const string ServerPrefix = "server-";
-    private const string StartOverAdvice = "Choose an empty directory with --data. IDs start at 1 there.";
+    private const string ResetHint = "Choose an empty directory with --data. IDs start at 1 there.";
 
     private readonly string _path;
 
@@ -26,7 +26,7 @@ internal sealed class DataDirectory
             {
                 throw new CommandException(
                     $"The data directory {path} contains '{name}', so it belongs to another program or to an earlier "
-                        + $"version of the sequencer. {StartOverAdvice}"
+                        + $"version of the sequencer. {ResetHint}"
                 );
             }
         }
@@ -55,7 +55,7 @@ internal sealed class DataDirectory
         out SequencerNode node
     )
     {
-        return NodeDirectory.Open(SequencerPath, StartOverAdvice, Restore, out node);
+        return NodeDirectory.Open(SequencerPath, ResetHint, Restore, out node);
 
         SequencerNode Restore(Journal journal, IReadOnlyList<byte[]> records)
         {
@@ -71,12 +71,12 @@ internal sealed class DataDirectory
 
             if (continueAfter is { } lastId)
             {
-                saved = ContinueAfter(lastId, saved, ports);
+                saved = AdvanceCounterTo(lastId, saved, ports);
             }
 
             if (!hasExternalServers)
             {
-                saved = ContinueAfterOwnServers(saved, isCounterUnknown);
+                saved = AdvanceCounterFromLocalServers(saved, isCounterUnknown);
             }
 
             // Even a counter of 0 is stored before any server runs. Anyone can make a server deliver ID 1, and the next
@@ -93,50 +93,50 @@ internal sealed class DataDirectory
         OpenServer(Path.Combine(_path, ServerPrefix + port), out node);
 
     private static Journal OpenServer(string directory, out ServerNode node) =>
-        NodeDirectory.Open(directory, StartOverAdvice, (_, records) => new ServerNode(records), out node);
+        NodeDirectory.Open(directory, ResetHint, (_, records) => new ServerNode(records), out node);
 
-    private static SequencerRecord ContinueAfter(long lastId, SequencerRecord saved, IEnumerable<int> ports)
+    private static SequencerRecord AdvanceCounterTo(long lastId, SequencerRecord saved, IEnumerable<int> ports)
     {
         // An option that stayed in a start script would hide the next loss of the counter.
-        if (lastId < saved.LastIssued)
+        if (lastId < saved.LastIssuedId)
         {
             throw new CommandException(
-                $"--continue-after is {lastId}, but the counter is already at {saved.LastIssued}. Remove the option."
+                $"--continue-after is {lastId}, but the counter is already at {saved.LastIssuedId}. Remove the option."
             );
         }
 
-        if (lastId == saved.LastIssued)
+        if (lastId == saved.LastIssuedId)
         {
             return saved;
         }
 
         // The servers are assumed to have this ID, which spares them duplicates. One that lacks it gets all IDs again.
-        var acknowledged = saved.Acknowledged.ToDictionary();
+        var acknowledged = saved.AcknowledgedIdByPort.ToDictionary();
         foreach (var port in ports)
         {
             acknowledged[port] = lastId;
         }
 
-        return new SequencerRecord(LastIssued: lastId, LastAnswered: lastId, acknowledged);
+        return new SequencerRecord(LastIssuedId: lastId, LastRespondedId: lastId, acknowledged);
     }
 
     /// <summary>Raises the counter to the last ID of any server in this directory, whether configured or not.</summary>
-    private SequencerRecord ContinueAfterOwnServers(SequencerRecord saved, bool isCounterUnknown)
+    private SequencerRecord AdvanceCounterFromLocalServers(SequencerRecord saved, bool isCounterUnknown)
     {
         foreach (var directory in Directory.GetDirectories(_path, ServerPrefix + "*").Order(StringComparer.Ordinal))
         {
             using var journal = OpenServer(directory, out var server);
-            if (isCounterUnknown && server.Delivered > 0)
+            if (isCounterUnknown && server.LastDeliveredId > 0)
             {
                 var port = Path.GetFileName(directory)[ServerPrefix.Length..];
                 throw new CommandException(
-                    $"Server {port} has delivered ID {server.Delivered}, but the sequencer has no record of it and "
+                    $"Server {port} has delivered ID {server.LastDeliveredId}, but the sequencer has no record of it and "
                         + $"would issue it again. Restore {SequencerPath}, or pass the last ID that was issued with "
                         + "--continue-after."
                 );
             }
 
-            saved = saved with { LastIssued = Math.Max(saved.LastIssued, server.Delivered) };
+            saved = saved with { LastIssuedId = Math.Max(saved.LastIssuedId, server.LastDeliveredId) };
         }
 
         return saved;

@@ -19,17 +19,17 @@ internal static class SequencerClient
                 case null or "quit":
                     return;
                 case "get":
-                    output.WriteLine($"Received id: {await AskAsync(sequencer)}");
+                    output.WriteLine($"Received id: {await RequestIdAsync(sequencer)}");
                     break;
             }
         }
     }
 
-    private static async Task<string> AskAsync(HostAndPort sequencer) =>
-        await Connections.AskAsync(
+    private static async Task<string> RequestIdAsync(HostAndPort sequencer) =>
+        await TcpRequestClient.SendAsync(
             sequencer,
             "get",
-            $"Cannot reach a sequencer at {sequencer}. Start one with 'ordo {SystemVerb.Name} sequencer'."
+            $"Cannot reach a sequencer at {sequencer}. Start one with 'ordo {SystemCommand.Name} sequencer'."
         ) switch
         {
             "" => throw new CommandException(

@@ -13,7 +13,7 @@ internal static class SequencerCommand
     private const int MaxFlushThreads = 64;
 
     /// <summary>Each ID produces three lines per server, so the console can fall far behind.</summary>
-    private const int MaxWaitingLines = 100_000;
+    private const int MaxQueuedLines = 100_000;
 
     /// <summary>The highest value of <c>--continue-after</c>. It leaves more IDs than can ever be issued.</summary>
     private const long MaxContinueAfter = 1_000_000_000_000_000_000;
@@ -25,7 +25,7 @@ internal static class SequencerCommand
         External,
     }
 
-    public static Verb Create()
+    public static CliCommand Create()
     {
         var configFile = new Option<string?>("--config")
         {
@@ -34,7 +34,7 @@ internal static class SequencerCommand
                 + "Default 127.0.0.1, 6000, 7000, 48.",
             HelpName = "FILE",
         };
-        var servers = VerbOptions.Number(
+        var servers = CliOptions.NumberOption(
             "--servers",
             "The number of servers. It overrides process_count.",
             1,
@@ -49,14 +49,14 @@ internal static class SequencerCommand
         {
             Description = "Start no servers. Broadcast to servers that you start yourself, such as the original ones.",
         };
-        var continueAfter = VerbOptions.Number(
+        var continueAfter = CliOptions.NumberOption(
             "--continue-after",
             "The last ID that was issued. Pass it once if the counter is lost or outdated, and pass 0 on the first "
                 + "start with --external-servers.",
             0,
             MaxContinueAfter
         );
-        var verb = new Verb(
+        var command = new CliCommand(
             "sequencer",
             "Issues the IDs 1, 2, 3, ... over TCP. A client gets its ID once every live server has delivered it.",
             "ordo classic sequencer",
@@ -70,38 +70,43 @@ internal static class SequencerCommand
             processes,
             external,
             continueAfter,
-            CreateServer(),
-            CreateClient(),
+            CreateServerCommand(),
+            CreateClientCommand(),
         };
-        verb.SetServer(
-            async (parsed, stop) =>
+        command.SetServerAction(
+            async (parseResult, stop) =>
             {
-                var placement = (parsed.GetValue(processes), parsed.GetValue(external)) switch
+                var placement = (parseResult.GetValue(processes), parseResult.GetValue(external)) switch
                 {
                     (false, false) => ServerPlacement.InThisProcess,
                     (true, false) => ServerPlacement.InChildProcesses,
                     (false, true) => ServerPlacement.External,
                     (true, true) => throw new CommandException(
                         "Use either --processes or --external-servers, not both.",
-                        CommandException.Usage
+                        CommandException.UsageExitCode
                     ),
                 };
-                var config = parsed.GetValue(configFile) is { } path
+                var config = parseResult.GetValue(configFile) is { } path
                     ? SequencerConfig.Read(path)
                     : SequencerConfig.Default;
-                config = (config with { Servers = (int)(parsed.GetValue(servers) ?? config.Servers) }).Check();
+                config = (
+                    config with
+                    {
+                        ServerCount = (int)(parseResult.GetValue(servers) ?? config.ServerCount),
+                    }
+                ).EnsureValid();
                 await using var printer = CreatePrinter();
                 await RunAsync(
                     config,
-                    parsed.GetRequiredValue(dataPath),
+                    parseResult.GetRequiredValue(dataPath),
                     placement,
-                    parsed.GetValue(continueAfter),
+                    parseResult.GetValue(continueAfter),
                     printer.Print,
                     stop
                 );
             }
         );
-        return verb;
+        return command;
     }
 
     private static async Task RunAsync(
@@ -113,7 +118,7 @@ internal static class SequencerCommand
         CancellationToken stop
     )
     {
-        var window = SequencerHost.ChooseWindow(config.Servers);
+        var window = SequencerHost.ComputeWindowSize(config.ServerCount);
         var data = new DataDirectory(dataPath);
         var hasExternalServers = placement == ServerPlacement.External;
         using var journal = data.OpenSequencer(
@@ -128,8 +133,14 @@ internal static class SequencerCommand
         await (
             placement switch
             {
-                ServerPlacement.InThisProcess => RunWithServersAsync(config, data, RunSequencerAsync, print, stop),
-                ServerPlacement.InChildProcesses => RunWithChildrenAsync(
+                ServerPlacement.InThisProcess => RunWithInProcessServersAsync(
+                    config,
+                    data,
+                    RunSequencerAsync,
+                    print,
+                    stop
+                ),
+                ServerPlacement.InChildProcesses => RunWithChildProcessesAsync(
                     config,
                     dataPath,
                     RunSequencerAsync,
@@ -143,7 +154,7 @@ internal static class SequencerCommand
         Task RunSequencerAsync(CancellationToken token) => sequencer.RunAsync(clients, token);
     }
 
-    private static async Task RunWithServersAsync(
+    private static async Task RunWithInProcessServersAsync(
         SequencerConfig config,
         DataDirectory data,
         Func<CancellationToken, Task> runSequencer,
@@ -153,7 +164,7 @@ internal static class SequencerCommand
     {
         // A flush blocks a thread of the pool. Without extra threads, the servers would flush one after another.
         ThreadPool.GetMinThreads(out var workerThreads, out var ioThreads);
-        ThreadPool.SetMinThreads(workerThreads + Math.Min(config.Servers, MaxFlushThreads), ioThreads);
+        ThreadPool.SetMinThreads(workerThreads + Math.Min(config.ServerCount, MaxFlushThreads), ioThreads);
 
         List<Func<CancellationToken, Task>> loops = [];
         foreach (var address in config.ServerAddresses)
@@ -164,7 +175,7 @@ internal static class SequencerCommand
         await TaskGroup.RunAsync([.. loops, runSequencer], stop);
     }
 
-    private static async Task RunWithChildrenAsync(
+    private static async Task RunWithChildProcessesAsync(
         SequencerConfig config,
         string dataPath,
         Func<CancellationToken, Task> runSequencer,
@@ -172,14 +183,14 @@ internal static class SequencerCommand
         CancellationToken stop
     )
     {
-        ServerPorts.EnsureFree(config.ServerAddresses);
+        KestrelHost.EnsurePortsFree(config.ServerAddresses);
         var commands = config.ServerAddresses.Select(address =>
-            (string[])[SystemVerb.Name, "sequencer", "server", $"{address}", "--data", dataPath]
+            (string[])[SystemCommand.Name, "sequencer", "server", $"{address}", "--data", dataPath]
         );
-        await using var children = new ServerProcesses(commands, (_, line) => print(line));
+        await using var children = new ServerProcessGroup(commands, (_, line) => print(line));
 
         // There is no timeout, because a busy machine may take arbitrarily long. A child that fails ends the wait.
-        await children.StartedAsync(stop);
+        await children.WaitUntilStartedAsync(stop);
         await runSequencer(stop);
     }
 
@@ -188,8 +199,8 @@ internal static class SequencerCommand
             StandardOutput.OpenBuffered(),
             new LinePrinterOptions
             {
-                MaxWaiting = MaxWaitingLines,
-                Lost = count => $"{count} lines were omitted, because the console is too slow.",
+                MaxQueuedLines = MaxQueuedLines,
+                FormatDropNotice = count => $"{count} lines were omitted, because the console is too slow.",
             }
         );
 
@@ -201,11 +212,11 @@ internal static class SequencerCommand
             DefaultValueFactory = _ => Path.Combine("ordo-data", "sequencer"),
         };
 
-    private static Verb CreateServer()
+    private static CliCommand CreateServerCommand()
     {
-        var address = VerbOptions.Address("address", "The address to listen on.");
+        var address = CliOptions.AddressArgument("address", "The address to listen on.");
         var dataPath = CreateDataOption();
-        var verb = new Verb(
+        var command = new CliCommand(
             "server",
             "Runs one server, which delivers the IDs of any sequencer in order.",
             "ordo classic sequencer server 127.0.0.1:7003"
@@ -214,25 +225,25 @@ internal static class SequencerCommand
             address,
             dataPath,
         };
-        verb.SetServer(
-            async (parsed, stop) =>
+        command.SetServerAction(
+            async (parseResult, stop) =>
             {
-                var endPoint = ServerPorts.Resolve(parsed.GetRequiredValue(address));
-                var data = new DataDirectory(parsed.GetRequiredValue(dataPath));
+                var endPoint = KestrelHost.ResolveEndPoint(parseResult.GetRequiredValue(address));
+                var data = new DataDirectory(parseResult.GetRequiredValue(dataPath));
                 await using var printer = CreatePrinter();
                 await ServerHost.RunAsync(endPoint, data, printer.Print, stop);
             }
         );
-        return verb;
+        return command;
     }
 
-    private static Verb CreateClient()
+    private static CliCommand CreateClientCommand()
     {
-        var sequencer = VerbOptions.AddressOption(
+        var sequencer = CliOptions.AddressOption(
             "--sequencer",
             $"The sequencer's address. Default {SequencerConfig.Default.Address}."
         );
-        var verb = new Verb(
+        var command = new CliCommand(
             "client",
             "Requests one ID for each 'get' that you type.",
             "ordo classic sequencer client",
@@ -241,15 +252,19 @@ internal static class SequencerCommand
         {
             sequencer,
         };
-        verb.SetAction(
-            async (parsed, _) =>
+        command.SetAction(
+            async (parseResult, _) =>
             {
-                var address = parsed.GetValue(sequencer)
+                var address = parseResult.GetValue(sequencer)
                     ?? new HostAndPort($"{SequencerConfig.Default.Host}", SequencerConfig.Default.SequencerPort);
-                await SequencerClient.RunAsync(address, StandardInput.Reader, parsed.InvocationConfiguration.Output);
+                await SequencerClient.RunAsync(
+                    address,
+                    StandardInput.Reader,
+                    parseResult.InvocationConfiguration.Output
+                );
                 return 0;
             }
         );
-        return verb;
+        return command;
     }
 }

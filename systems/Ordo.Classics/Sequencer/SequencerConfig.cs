@@ -5,12 +5,12 @@ using Ordo.CommandLine;
 namespace Ordo.Classics.Sequencer;
 
 /// <summary>Where the sequencer and its servers listen.</summary>
-internal sealed record SequencerConfig(IPAddress Host, int SequencerPort, int StartPort, int Servers)
+internal sealed record SequencerConfig(IPAddress Host, int SequencerPort, int StartPort, int ServerCount)
 {
     public const int MaxServers = 1000;
 
     /// <summary>The names of each setting in the two original programs.</summary>
-    private static readonly string[][] Names =
+    private static readonly string[][] SettingAliases =
     [
         ["HOST"],
         ["sequencer_port", "GENERATOR_PORT"],
@@ -22,7 +22,7 @@ internal sealed record SequencerConfig(IPAddress Host, int SequencerPort, int St
 
     public IPEndPoint Address => new(Host, SequencerPort);
 
-    public IEnumerable<int> ServerPorts => Enumerable.Range(StartPort, Servers);
+    public IEnumerable<int> ServerPorts => Enumerable.Range(StartPort, ServerCount);
 
     public IEnumerable<IPEndPoint> ServerAddresses => ServerPorts.Select(port => new IPEndPoint(Host, port));
 
@@ -37,40 +37,40 @@ internal sealed record SequencerConfig(IPAddress Host, int SequencerPort, int St
             .Where(parts => parts.Length == 2)
             .GroupBy(parts => parts[0], parts => parts[1].Trim('"', '\''))
             .ToDictionary(group => group.Key, group => group.Last());
-        var host = Text(Names[0]);
+        var host = GetString(SettingAliases[0]);
         var config = new SequencerConfig(
             host == "localhost" ? IPAddress.Loopback
                 : IPAddress.TryParse(host, out var address) ? address
-                : throw Invalid(Names[0], host, "an IP address or localhost"),
-            Number(Names[1], IPEndPoint.MaxPort),
-            Number(Names[2], IPEndPoint.MaxPort),
-            Number(Names[3], MaxServers)
+                : throw CreateInvalidValueError(SettingAliases[0], host, "an IP address or localhost"),
+            GetNumber(SettingAliases[1], IPEndPoint.MaxPort),
+            GetNumber(SettingAliases[2], IPEndPoint.MaxPort),
+            GetNumber(SettingAliases[3], MaxServers)
         );
-        return config.Check();
+        return config.EnsureValid();
 
-        string Text(string[] names) =>
+        string GetString(string[] names) =>
             names.Select(name => values.GetValueOrDefault(name)).FirstOrDefault(value => value is not null)
             ?? throw new CommandException($"{path} has no line '{names[0]} = …'.");
 
-        int Number(string[] names, int max) =>
-            int.TryParse(Text(names), NumberStyles.None, CultureInfo.InvariantCulture, out var number)
+        int GetNumber(string[] names, int max) =>
+            int.TryParse(GetString(names), NumberStyles.None, CultureInfo.InvariantCulture, out var number)
             && number >= 1
             && number <= max
                 ? number
-                : throw Invalid(names, Text(names), $"1 to {max}");
+                : throw CreateInvalidValueError(names, GetString(names), $"1 to {max}");
 
-        CommandException Invalid(string[] names, string value, string allowed) =>
+        CommandException CreateInvalidValueError(string[] names, string value, string allowed) =>
             new($"{path}: {names[0]} is '{value}'; allowed: {allowed}.");
     }
 
     /// <exception cref="CommandException">The ports overlap or are out of range.</exception>
-    public SequencerConfig Check()
+    public SequencerConfig EnsureValid()
     {
-        var last = StartPort + Servers - 1;
-        return last <= IPEndPoint.MaxPort && (SequencerPort < StartPort || SequencerPort > last)
+        var lastPort = StartPort + ServerCount - 1;
+        return lastPort <= IPEndPoint.MaxPort && (SequencerPort < StartPort || SequencerPort > lastPort)
             ? this
             : throw new CommandException(
-                $"{Servers} servers need the ports from {StartPort} to {last}. "
+                $"{ServerCount} servers need the ports from {StartPort} to {lastPort}. "
                     + $"The range must not exceed {IPEndPoint.MaxPort} or include the sequencer's port {SequencerPort}."
             );
     }

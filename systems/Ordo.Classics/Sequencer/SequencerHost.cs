@@ -18,33 +18,33 @@ internal sealed class SequencerHost
     /// <summary>How long a client may keep its connection after the response.</summary>
     private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(1);
 
-    private readonly NodeLoop<SequencerMessage> _loop;
+    private readonly NodeEventLoop<SequencerMessage> _loop;
     private readonly Dictionary<long, ServerSender> _senders;
     private readonly Action<string> _print;
 
     public SequencerHost(SequencerNode node, Journal journal, IEnumerable<IPEndPoint> servers, Action<string> print)
     {
-        _loop = new NodeLoop<SequencerMessage>(node, journal, Send, print);
+        _loop = new NodeEventLoop<SequencerMessage>(node, journal, Send, print);
         _senders = servers.ToDictionary(server => (long)server.Port, server => new ServerSender(server, _loop, print));
         _print = print;
     }
 
     /// <summary>Returns the largest window whose connections fit into half of the connection table.</summary>
     /// <exception cref="CommandException">The process may not open enough files.</exception>
-    public static int ChooseWindow(int servers)
+    public static int ComputeWindowSize(int serverCount)
     {
         // A server in this process needs three descriptors for its port and its journal. They come from the half
         // of the outgoing budget that the windows leave.
-        FileDescriptors.Require(connections: 6 * servers, servers);
-        return Math.Min(ServerProgress.MaxInFlight, ConnectionTable.Shared.Capacity / 2 / servers);
+        FileDescriptorLimit.EnsureSufficient(connectionCount: 6 * serverCount, serverCount);
+        return Math.Min(ServerProgress.MaxInFlight, ConnectionTable.Shared.Capacity / 2 / serverCount);
     }
 
     /// <summary>Opens the client port.</summary>
-    /// <exception cref="PortException">The port is taken, or the address does not belong to this machine.</exception>
-    public static Listener Listen(IPEndPoint address) => new(address, MaxClients, maxHandlers: MaxClients);
+    /// <exception cref="ListenException">The port is taken, or the address does not belong to this machine.</exception>
+    public static SocketListener Listen(IPEndPoint address) => new(address, MaxClients, maxHandlers: MaxClients);
 
     /// <summary>Serves the clients of a port until it is canceled.</summary>
-    public Task RunAsync(Listener clients, CancellationToken stop)
+    public Task RunAsync(SocketListener clients, CancellationToken stop)
     {
         _print("Sequencer is now accepting connections...");
         var senders = _senders.Values.Select(sender => (Func<CancellationToken, Task>)sender.RunAsync);
@@ -55,7 +55,7 @@ internal sealed class SequencerHost
     private static async Task DrainAsync(Socket client)
     {
         using var timeout = new CancellationTokenSource(CloseTimeout);
-        var buffer = new byte[Wire.MaxMessageBytes];
+        var buffer = new byte[WireFormat.MaxMessageBytes];
         while (await client.ReceiveAsync(buffer, timeout.Token) > 0)
         {
             await Task.Yield(); // A client that floods its connection must not occupy a thread.
@@ -69,7 +69,7 @@ internal sealed class SequencerHost
         var from = (IPEndPoint)client.RemoteEndPoint!;
         _print($"Getid Req Received from client {from.Port} {from.Address}");
         var response = await _loop.RequestAsync(SequencerMessage.Request, cancellation);
-        await client.SendAsync(Wire.Encode(response.Id), cancellation);
+        await client.SendAsync(WireFormat.Encode(response.Id), cancellation);
         _print("And back to client");
 
         // The side that closes first enters TIME_WAIT. Here that does not use up the client's ephemeral ports.

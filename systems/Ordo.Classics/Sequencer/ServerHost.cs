@@ -11,15 +11,15 @@ namespace Ordo.Classics.Sequencer;
 internal sealed class ServerHost
 {
     /// <summary>Enough for a full hold-back queue and as many connections that have not sent an ID yet.</summary>
-    public const int MaxConnections = 2 * ServerNode.MaxHeldBack;
+    public const int MaxConnections = 2 * ServerNode.MaxHoldBackQueueLength;
 
-    private readonly NodeLoop<SequencerMessage> _loop;
+    private readonly NodeEventLoop<SequencerMessage> _loop;
     private readonly int _port;
     private readonly Action<string> _print;
 
     private ServerHost(ServerNode node, Journal journal, int port, Action<string> print)
     {
-        _loop = new NodeLoop<SequencerMessage>(
+        _loop = new NodeEventLoop<SequencerMessage>(
             node,
             journal,
             send: (_, _) => throw new UnreachableException("A server only responds to requests."),
@@ -41,7 +41,7 @@ internal sealed class ServerHost
         using var journal = data.OpenServer(address.Port, out var node);
 
         // There are more handlers than connections, so silent connections are evicted before they use up the handlers.
-        using var listener = new Listener(address, MaxConnections, maxHandlers: 2 * MaxConnections);
+        using var listener = new SocketListener(address, MaxConnections, maxHandlers: 2 * MaxConnections);
         var host = new ServerHost(node, journal, address.Port, print);
         print($"Listenning on server: {address.Port}"); // The original's spelling.
         await TaskGroup.RunAsync([host._loop.RunAsync, token => listener.RunAsync(host.ServeAsync, token)], stop);
@@ -50,9 +50,9 @@ internal sealed class ServerHost
     private async Task ServeAsync(Socket connection, ConnectionTable.Entry entry, CancellationToken cancellation)
     {
         // The message has no terminator and the sender keeps the connection open, so one read is the message.
-        var buffer = new byte[Wire.MaxMessageBytes];
+        var buffer = new byte[WireFormat.MaxMessageBytes];
         var length = await connection.ReceiveAsync(buffer, cancellation);
-        if (Wire.ParseId(buffer.AsSpan(0, length)) is not { } id)
+        if (WireFormat.ParseId(buffer.AsSpan(0, length)) is not { } id)
         {
             return;
         }
@@ -63,7 +63,7 @@ internal sealed class ServerHost
         var response = await _loop.RequestAsync(SequencerMessage.Broadcast(id), cancellation);
         if (response.Kind == SequencerMessageKind.Acknowledgment)
         {
-            await connection.SendAsync(Wire.Encode(response.Id), cancellation);
+            await connection.SendAsync(WireFormat.Encode(response.Id), cancellation);
         }
     }
 }

@@ -13,9 +13,9 @@ namespace Ordo.Classics.Sequencer;
 /// A connection is opened only after the previous ID has been written, so the server accepts the IDs in order. The
 /// sender does not wait for the acknowledgment in between.
 /// </remarks>
-internal sealed class ServerSender(IPEndPoint server, NodeLoop<SequencerMessage> loop, Action<string> print)
+internal sealed class ServerSender(IPEndPoint server, NodeEventLoop<SequencerMessage> loop, Action<string> print)
 {
-    private const int MaxQueued = 4 * ServerProgress.MaxInFlight;
+    private const int MaxQueuedIds = 4 * ServerProgress.MaxInFlight;
 
     /// <summary>
     /// How long a connection stays open. It outlasts the interval between two probes, so a server that wakes up from a
@@ -24,8 +24,8 @@ internal sealed class ServerSender(IPEndPoint server, NodeLoop<SequencerMessage>
     private static readonly TimeSpan ConnectionTimeout =
         ServerProgress.ResendTimeout + (5 * ServerProgress.ProbeTimeout);
 
-    private readonly Channel<long> _queue = Channel.CreateBounded<long>(MaxQueued);
-    private readonly Address _node = Address.Node(server.Port);
+    private readonly Channel<long> _queue = Channel.CreateBounded<long>(MaxQueuedIds);
+    private readonly Address _node = Address.ForNode(server.Port);
 
     /// <summary>Whether an invalid response has been printed since the server's last acknowledgment.</summary>
     private bool _hasPrintedInvalidResponse;
@@ -69,7 +69,7 @@ internal sealed class ServerSender(IPEndPoint server, NodeLoop<SequencerMessage>
     /// <summary>Reads until the server closes the connection. The result is empty if the connection breaks.</summary>
     private static async Task<ReadOnlyMemory<byte>> ReadResponseAsync(Socket connection, CancellationToken cancellation)
     {
-        var buffer = new byte[Wire.MaxMessageBytes];
+        var buffer = new byte[WireFormat.MaxMessageBytes];
         var length = 0;
         try
         {
@@ -100,7 +100,7 @@ internal sealed class ServerSender(IPEndPoint server, NodeLoop<SequencerMessage>
             await connection.ConnectAsync(server, timeout.Token);
 
             // This is not canceled, because an original server crashes on a connection that carries no ID.
-            await connection.SendAsync(Wire.Encode(id), CancellationToken.None);
+            await connection.SendAsync(WireFormat.Encode(id), CancellationToken.None);
             return connection;
         }
         catch (Exception error) when (error is SocketException or OperationCanceledException)
@@ -121,7 +121,7 @@ internal sealed class ServerSender(IPEndPoint server, NodeLoop<SequencerMessage>
             // The server has closed its side. A reset instead of a second FIN leaves neither side in TIME_WAIT, which
             // would otherwise tie up one pair of ports per ID and server for a minute.
             connection.Close(timeout: 0);
-            if (Wire.ParseAcknowledgment(response.Span, id) is { } acknowledged)
+            if (WireFormat.ParseAcknowledgment(response.Span, id) is { } acknowledged)
             {
                 Volatile.Write(ref _hasPrintedInvalidResponse, false);
                 print($"{server.Port} Server is sending the id b'{Encoding.ASCII.GetString(response.Span).Trim()}'");
@@ -130,7 +130,7 @@ internal sealed class ServerSender(IPEndPoint server, NodeLoop<SequencerMessage>
             else
             {
                 PrintInvalidResponse(response.Span, id);
-                await loop.ReceiveAsync(_node, SequencerMessage.Unanswered(id), stop);
+                await loop.ReceiveAsync(_node, SequencerMessage.ClosedWithoutAck(id), stop);
             }
         }
         catch (OperationCanceledException)
@@ -149,7 +149,7 @@ internal sealed class ServerSender(IPEndPoint server, NodeLoop<SequencerMessage>
         if (!response.IsEmpty && !Interlocked.Exchange(ref _hasPrintedInvalidResponse, true))
         {
             print(
-                $"Server {server.Port} responded with {Wire.Quote(response)} instead of b'{id}'. "
+                $"Server {server.Port} responded with {WireFormat.Quote(response)} instead of b'{id}'. "
                     + "A server must respond with the ID that it received."
             );
         }

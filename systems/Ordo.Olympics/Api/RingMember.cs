@@ -8,11 +8,11 @@ namespace Ordo.Olympics.Api;
 /// <summary>Runs <see cref="RingElection"/> and <see cref="BerkeleyClocks"/> over HTTP for one server.</summary>
 /// <param name="load">Returns the server's current load. The server with the lowest load becomes the leader.</param>
 internal sealed class RingMember(
-    Registry registry,
+    ServerRegistry registry,
     RingSettings settings,
     Func<int> load,
-    GamesClock clock,
-    Peers peers,
+    OffsetClock clock,
+    PeerClient peerClient,
     Action<string> print
 )
 {
@@ -23,9 +23,9 @@ internal sealed class RingMember(
     /// <summary>Smaller clock corrections, in seconds, are rounding errors and are not printed.</summary>
     private const double MinPrintedCorrection = 0.001;
 
-    private readonly Channel<IReadOnlyList<Candidate>> _elections = Channel.CreateBounded<IReadOnlyList<Candidate>>(
-        new BoundedChannelOptions(MaxQueuedElections) { FullMode = BoundedChannelFullMode.DropOldest }
-    );
+    private readonly Channel<IReadOnlyList<ElectionCandidate>> _elections = Channel.CreateBounded<
+        IReadOnlyList<ElectionCandidate>
+    >(new BoundedChannelOptions(MaxQueuedElections) { FullMode = BoundedChannelFullMode.DropOldest });
 
     /// <summary>The leader that the last coordinator message to this process named.</summary>
     private string? _coordinator;
@@ -35,38 +35,38 @@ internal sealed class RingMember(
 
     /// <summary>The registry has the last word, because a coordinator message can be lost.</summary>
     private bool IsLeader =>
-        Volatile.Read(ref _coordinator) == registry.Self
+        Volatile.Read(ref _coordinator) == registry.SelfAddress
         && registry.IsCurrent
-        && registry.Read(all => all.Leader) == registry.Self;
+        && registry.Read(state => state.Leader) == registry.SelfAddress;
 
     /// <summary>Adds the endpoints of the election and of clock synchronization.</summary>
-    public void AddTo(Dictionary<(string, int), Method> methods)
+    public void MapEndpoints(Dictionary<(string, int), RpcHandler> methods)
     {
         methods[("newElection", 0)] = async _ =>
         {
             // If the lock is taken, the caller may be its holder: the source's servers take it before they call this.
-            await registry.SubmitAsync(new ServerChange.Lock());
-            print($"Election requested at {registry.Self}");
+            await registry.SubmitAsync(new RegistryChange.AcquireElectionLock());
+            print($"Election requested at {registry.SelfAddress}");
             Volatile.Write(ref _isResultRequested, true);
             _elections.Writer.TryWrite([]);
             return [];
         };
-        methods[("passElection", GetInterface.Any)] = arguments =>
+        methods[("passElection", RpcRouter.AnyArgumentCount)] = arguments =>
         {
             _elections.Writer.TryWrite(ParseCandidates(arguments));
             return new([]);
         };
         methods[("coordinatorMessage", 1)] = arguments => OnCoordinatorAsync(arguments[0]);
         methods[("getClock", 1)] = arguments =>
-            new(new JsonObject { ["clock"] = Format(clock.Report(Seconds(arguments[0]))) });
+            new(new JsonObject { ["clock"] = FormatSeconds(clock.ReportDifference(ParseSeconds(arguments[0]))) });
         methods[("setClock", 1)] = arguments =>
         {
-            SetClock(Seconds(arguments[0]), leaderOffset: null);
+            SetClock(ParseSeconds(arguments[0]), leaderOffset: null);
             return new([]);
         };
         methods[("setClock", 2)] = arguments =>
         {
-            SetClock(Seconds(arguments[0]), Seconds(arguments[1]));
+            SetClock(ParseSeconds(arguments[0]), ParseSeconds(arguments[1]));
             return new([]);
         };
     }
@@ -77,7 +77,7 @@ internal sealed class RingMember(
         using var timer = new PeriodicTimer(settings.ElectionPeriod);
         while (await timer.WaitForNextTickAsync(stop))
         {
-            if (await registry.SubmitAsync(new ServerChange.Lock()) is not null)
+            if (await registry.SubmitAsync(new RegistryChange.AcquireElectionLock()) is not null)
             {
                 _elections.Writer.TryWrite([]);
             }
@@ -89,23 +89,25 @@ internal sealed class RingMember(
     {
         await foreach (var message in _elections.Reader.ReadAllAsync(stop))
         {
-            var (next, leader) = RingElection.Receive(message, new Candidate(registry.Self, load()));
+            var (next, leader) = RingElection.Receive(message, new ElectionCandidate(registry.SelfAddress, load()));
             if (leader is null)
             {
                 await SendToSuccessorAsync(next, stop);
                 continue;
             }
 
-            var election = registry.Read(all => all.Elections);
+            var election = registry.Read(state => state.ElectionCount);
             await Task.WhenAll(
-                registry.Ring.Select(server => peers.AskAsync(server.Address, $"coordinatorMessage/{leader.Id}", stop))
+                registry.Ring.Select(server =>
+                    peerClient.CallAsync(server.Address, $"coordinatorMessage/{leader.Id}", stop)
+                )
             );
-            if (message[0].Id == registry.Self && Interlocked.Exchange(ref _isResultRequested, false))
+            if (message[0].Id == registry.SelfAddress && Interlocked.Exchange(ref _isResultRequested, false))
             {
-                print($"Election started by {registry.Self} chose {leader.Id} with load {leader.Load}");
+                print($"Election started by {registry.SelfAddress} chose {leader.Id} with load {leader.Load}");
             }
 
-            await registry.SubmitAsync(new ServerChange.Unlock(election));
+            await registry.SubmitAsync(new RegistryChange.ReleaseElectionLock(election));
         }
     }
 
@@ -122,34 +124,34 @@ internal sealed class RingMember(
         }
     }
 
-    private static string Format(double seconds) => seconds.ToString("0.######", CultureInfo.InvariantCulture);
+    private static string FormatSeconds(double seconds) => seconds.ToString("0.######", CultureInfo.InvariantCulture);
 
-    private static double Seconds(string text) => Arguments.Number(text, -MaxSeconds, MaxSeconds);
+    private static double ParseSeconds(string text) => PathArguments.ParseDouble(text, -MaxSeconds, MaxSeconds);
 
     /// <summary>Parses the addresses of the candidates, which are followed by their loads.</summary>
-    private static List<Candidate> ParseCandidates(string[] arguments)
+    private static List<ElectionCandidate> ParseCandidates(string[] arguments)
     {
         var count = arguments.Length / 2;
         if (count is 0 or > MaxCandidates || arguments.Length % 2 != 0)
         {
-            throw Arguments.Invalid(string.Join('/', arguments));
+            throw PathArguments.CreateInvalidError(string.Join('/', arguments));
         }
 
-        var ids = arguments[..count].Select(Arguments.Address);
-        var loads = arguments[count..].Select(text => (int)Arguments.Integer(text, int.MaxValue));
-        return [.. ids.Zip(loads, (id, candidateLoad) => new Candidate(id, candidateLoad))];
+        var ids = arguments[..count].Select(PathArguments.ParseAddress);
+        var loads = arguments[count..].Select(text => (int)PathArguments.ParseInteger(text, int.MaxValue));
+        return [.. ids.Zip(loads, (id, candidateLoad) => new ElectionCandidate(id, candidateLoad))];
     }
 
     private async ValueTask<JsonObject> OnCoordinatorAsync(string leader)
     {
-        var isKnown = registry.Read(all => all.Leader) == leader;
-        if (!isKnown && await registry.SubmitAsync(new ServerChange.Elect(leader)) is null)
+        var isKnown = registry.Read(state => state.Leader) == leader;
+        if (!isKnown && await registry.SubmitAsync(new RegistryChange.SetLeader(leader)) is null)
         {
-            throw new RequestException($"No server with address {leader} found");
+            throw new RequestFailedException($"No server with address {leader} found");
         }
 
         var previous = Interlocked.Exchange(ref _coordinator, leader);
-        if (leader == registry.Self && previous != leader)
+        if (leader == registry.SelfAddress && previous != leader)
         {
             print($"I am the leader {leader}");
         }
@@ -157,14 +159,14 @@ internal sealed class RingMember(
         return [];
     }
 
-    private async Task SendToSuccessorAsync(IReadOnlyList<Candidate> message, CancellationToken stop)
+    private async Task SendToSuccessorAsync(IReadOnlyList<ElectionCandidate> message, CancellationToken stop)
     {
         var ids = string.Join('/', message.Select(candidate => candidate.Id));
         var loads = string.Join('/', message.Select(candidate => candidate.Load));
         var ring = registry.Ring.Select(server => server.Address).ToList();
-        foreach (var successor in RingElection.Successors(registry.Self, ring))
+        foreach (var successor in RingElection.GetSuccessors(registry.SelfAddress, ring))
         {
-            if (await peers.AskAsync(successor, $"passElection/{ids}/{loads}", stop) is not null)
+            if (await peerClient.CallAsync(successor, $"passElection/{ids}/{loads}", stop) is not null)
             {
                 return;
             }
@@ -174,27 +176,32 @@ internal sealed class RingMember(
     private async Task RunClockRoundAsync(CancellationToken stop)
     {
         var offset = clock.Offset;
-        var others = registry.Ring.Select(server => server.Address).Where(address => address != registry.Self).ToList();
+        var others = registry
+            .Ring.Select(server => server.Address)
+            .Where(address => address != registry.SelfAddress)
+            .ToList();
         var responses = await Task.WhenAll(others.Select(address => GetDifferenceAsync(address, offset, stop)));
         var reachable = others.Where((_, index) => responses[index] is not null).ToList();
         List<double> differences = [0, .. responses.OfType<double>()];
 
-        var average = BerkeleyClocks.Average(differences, settings.MaxSpread);
-        var request = $"setClock/{Format(average)}/{Format(offset)}";
-        var confirmations = await Task.WhenAll(reachable.Select(address => peers.AskAsync(address, request, stop)));
+        var average = BerkeleyClocks.ComputeAverage(differences, settings.MaxSpread);
+        var request = $"setClock/{FormatSeconds(average)}/{FormatSeconds(offset)}";
+        var confirmations = await Task.WhenAll(
+            reachable.Select(address => peerClient.CallAsync(address, request, stop))
+        );
         SetClock(average, offset);
 
         var anyClockMoved = differences.Exists(difference => Math.Abs(average - difference) > MinPrintedCorrection);
-        if (anyClockMoved && confirmations.Count(Peers.IsSuccess) == others.Count)
+        if (anyClockMoved && confirmations.Count(PeerClient.IsSuccess) == others.Count)
         {
-            print($"All slaves changed with offset {Format(average)}");
+            print($"All slaves changed with offset {FormatSeconds(average)}");
         }
     }
 
     /// <summary>Returns another server's clock minus this one's, or null if it gives no valid response.</summary>
     private async Task<double?> GetDifferenceAsync(string server, double offset, CancellationToken stop)
     {
-        var response = await peers.AskAsync(server, $"getClock/{Format(offset)}", stop);
+        var response = await peerClient.CallAsync(server, $"getClock/{FormatSeconds(offset)}", stop);
         var isNumber = double.TryParse($"{response?["clock"]}", CultureInfo.InvariantCulture, out var difference);
         return isNumber && Math.Abs(difference) < MaxSeconds ? difference : null;
     }
@@ -205,7 +212,7 @@ internal sealed class RingMember(
         var after = clock.Adjust(average, leaderOffset);
         if (Math.Abs(after - before) > MinPrintedCorrection)
         {
-            print($"Setting new time offset of {registry.Self} = {Format(after)}");
+            print($"Setting new time offset of {registry.SelfAddress} = {FormatSeconds(after)}");
         }
     }
 }

@@ -12,28 +12,28 @@ namespace Ordo.Olympics.Commands;
 /// <summary>The terminal clients, with the menus of the original programs.</summary>
 internal static class ClientCommands
 {
-    private static readonly TimeSpan PullEvery = TimeSpan.FromSeconds(5);
-    private static readonly string AskTeam = $"Enter team name ({List(Games.Teams)}):";
-    private static readonly string AskEvent = $"Enter event type ({List(Games.Events)}):";
+    private static readonly TimeSpan PullInterval = TimeSpan.FromSeconds(5);
+    private static readonly string TeamPrompt = $"Enter team name ({FormatList(ScoreService.Teams)}):";
+    private static readonly string EventPrompt = $"Enter event type ({FormatList(ScoreService.Events)}):";
 
     /// <summary><c>ordo olympics client</c>.</summary>
-    public static Verb CreateClient() =>
+    public static CliCommand CreateClient() =>
         Create(
             "client",
             "Shows scores and medals.",
             "dispatcher",
             delay: null,
-            (client, parsed, stop) =>
+            (client, parseResult, stop) =>
                 Task.WhenAny(
-                        PullAsync(client, parsed, stop),
-                        ChooseAsync(
-                            parsed,
+                        PollScoresAsync(client, parseResult, stop),
+                        RunMenuAsync(
+                            parseResult,
                             stop,
                             ("getMedalTally", () =>
-                                ShowAsync(
+                                QueryAndPrintAsync(
                                     client,
-                                    parsed,
-                                    AskTeam,
+                                    parseResult,
+                                    TeamPrompt,
                                     "getMedalTally",
                                     "Medals and Timestamps:",
                                     "medals",
@@ -42,100 +42,125 @@ internal static class ClientCommands
                                 )
                             ),
                             ("getScore", () =>
-                                ShowAsync(client, parsed, AskEvent, "getScore", "Score:", "scores", " : ", stop)
+                                QueryAndPrintAsync(
+                                    client,
+                                    parseResult,
+                                    EventPrompt,
+                                    "getScore",
+                                    "Score:",
+                                    "scores",
+                                    " : ",
+                                    stop
+                                )
                             )
                         )
                     )
                     .Unwrap(),
             (client, _, stop) =>
                 [
-                    ("getScore", () => client.AskAsync(true, stop, "getScore", "Luge")),
-                    ("getMedalTally", () => client.AskAsync(true, stop, "getMedalTally", "Gaul")),
+                    ("getScore", () => client.CallAsync(true, stop, "getScore", "Luge")),
+                    ("getMedalTally", () => client.CallAsync(true, stop, "getMedalTally", "Gaul")),
                 ]
         );
 
     /// <summary><c>ordo olympics cacofonix</c>.</summary>
-    public static Verb CreateCacofonix()
+    public static CliCommand CreateCacofonix()
     {
-        var delay = VerbOptions.Seconds("--request_delay", "How long to wait between two of --num_requests.", 0, 3600);
+        var delay = CliOptions.SecondsOption(
+            "--request_delay",
+            "How long to wait between two of --num_requests.",
+            0,
+            3600
+        );
         return Create(
             "cacofonix",
             "Sets scores, and counts medals.",
             "server",
             delay,
-            (client, parsed, stop) => ChooseAsync(parsed, stop, ("setScore", async () =>
+            (client, parseResult, stop) => RunMenuAsync(parseResult, stop, ("setScore", async () =>
                     {
-                        var game = await AskAsync(parsed, AskEvent, stop);
-                        var rome = await AskAsync(parsed, "Enter score of Rome:", stop);
-                        await TellAsync(
-                            client.AskAsync(
+                        var eventName = await PromptAsync(parseResult, EventPrompt, stop);
+                        var rome = await PromptAsync(parseResult, "Enter score of Rome:", stop);
+                        await PrintUpdateResultAsync(
+                            client.CallAsync(
                                 true,
                                 stop,
                                 "setScore",
-                                game,
+                                eventName,
                                 rome,
-                                await AskAsync(parsed, "Enter score of Gaul:", stop),
-                                GamesOptions.Secret
+                                await PromptAsync(parseResult, "Enter score of Gaul:", stop),
+                                OlympicsOptions.Secret
                             ),
-                            parsed
+                            parseResult
                         );
                     }), ("incrementMedalTally", async () =>
                     {
-                        var team = await AskAsync(parsed, AskTeam, stop);
-                        await TellAsync(
-                            client.AskAsync(
+                        var team = await PromptAsync(parseResult, TeamPrompt, stop);
+                        await PrintUpdateResultAsync(
+                            client.CallAsync(
                                 false,
                                 stop,
                                 "incrementMedalTally",
                                 team,
-                                await AskAsync(parsed, $"Enter medal type ({List(Games.Medals)}):", stop),
-                                GamesOptions.Secret
+                                await PromptAsync(
+                                    parseResult,
+                                    $"Enter medal type ({FormatList(ScoreService.Medals)}):",
+                                    stop
+                                ),
+                                OlympicsOptions.Secret
                             ),
-                            parsed
+                            parseResult
                         );
                     })),
             (client, _, stop) =>
                 [
-                    ("setScore", () => client.AskAsync(true, stop, "setScore", "Luge", "1", "1", GamesOptions.Secret)),
+                    ("setScore", () =>
+                        client.CallAsync(true, stop, "setScore", "Luge", "1", "1", OlympicsOptions.Secret)
+                    ),
                     ("incrementMedalTally", () =>
-                        client.AskAsync(false, stop, "incrementMedalTally", "Gaul", "Gold", GamesOptions.Secret)
+                        client.CallAsync(false, stop, "incrementMedalTally", "Gaul", "Gold", OlympicsOptions.Secret)
                     ),
                 ]
         );
     }
 
-    private static Verb Create(
+    private static CliCommand Create(
         string name,
         string description,
-        string dispatcher,
+        string optionPrefix,
         Option<TimeSpan?>? delay,
-        Func<GamesClient, ParseResult, CancellationToken, Task> run,
-        Func<GamesClient, ParseResult, CancellationToken, (string Name, Func<Task<JsonObject?>> Ask)[]> measured
+        Func<OlympicsClient, ParseResult, CancellationToken, Task> runInteractive,
+        Func<
+            OlympicsClient,
+            ParseResult,
+            CancellationToken,
+            (string Name, Func<Task<JsonObject?>> Send)[]
+        > createTimedRequests
     )
     {
-        var host = new Option<string>($"--{dispatcher}_ip_addr")
+        var host = new Option<string>($"--{optionPrefix}_ip_addr")
         {
             Description = "Where the dispatcher is.",
             HelpName = "IP",
             DefaultValueFactory = _ => "127.0.0.1",
         };
-        var port = VerbOptions.Number(
-            $"--{dispatcher}_port",
+        var port = CliOptions.NumberOption(
+            $"--{optionPrefix}_port",
             "Its port; 9000 when it is not given.",
             1,
             HostAndPort.MaxPort
         );
-        var requests = VerbOptions.Number(
+        var requests = CliOptions.NumberOption(
             "--num_requests",
             "Ask so often without a menu, and tell how long each takes.",
             1,
             int.MaxValue
         );
-        var verb = new Verb(
+        var command = new CliCommand(
             name,
             description,
-            $"ordo {SystemVerb.Name} {name}",
-            $"ordo {SystemVerb.Name} {name} --num_requests 1000"
+            $"ordo {SystemCommand.Name} {name}",
+            $"ordo {SystemCommand.Name} {name} --num_requests 1000"
         )
         {
             host,
@@ -144,57 +169,57 @@ internal static class ClientCommands
         };
         if (delay is not null)
         {
-            verb.Add(delay);
+            command.Add(delay);
         }
 
-        verb.SetServer(
-            async (parsed, stop) =>
+        command.SetServerAction(
+            async (parseResult, stop) =>
             {
-                await using var client = new GamesClient(
-                    $"{parsed.GetValue(host)}:{parsed.GetValue(port) ?? 9000}",
-                    parsed.InvocationConfiguration.Output
+                await using var client = new OlympicsClient(
+                    $"{parseResult.GetValue(host)}:{parseResult.GetValue(port) ?? 9000}",
+                    parseResult.InvocationConfiguration.Output
                 );
-                if (parsed.GetValue(requests) is not { } count)
+                if (parseResult.GetValue(requests) is not { } count)
                 {
-                    await run(client, parsed, stop);
+                    await runInteractive(client, parseResult, stop);
                     return;
                 }
 
-                var pause = (delay is null ? null : parsed.GetValue(delay)) ?? TimeSpan.Zero;
-                foreach (var (request, ask) in measured(client, parsed, stop))
+                var requestDelay = (delay is null ? null : parseResult.GetValue(delay)) ?? TimeSpan.Zero;
+                foreach (var (request, send) in createTimedRequests(client, parseResult, stop))
                 {
                     var requestTime = new Stopwatch();
                     var failures = new List<string>();
-                    for (var number = 0; number < count; number++)
+                    for (var attempt = 0; attempt < count; attempt++)
                     {
-                        await Task.Delay(pause, stop);
+                        await Task.Delay(requestDelay, stop);
                         requestTime.Start();
-                        var answer = await ask();
+                        var response = await send();
                         requestTime.Stop();
-                        if (!Peers.IsSuccess(answer))
+                        if (!PeerClient.IsSuccess(response))
                         {
-                            failures.Add($"{answer?["message"] ?? "no answer came"}");
+                            failures.Add($"{response?["message"] ?? "no answer came"}");
                         }
                     }
 
-                    foreach (var (reason, times) in failures.CountBy(reason => reason))
+                    foreach (var (reason, occurrences) in failures.CountBy(reason => reason))
                     {
-                        ErrorLine.Tell($"{times} of {count} {request} requests failed: {reason}.");
+                        StandardError.WriteLine($"{occurrences} of {count} {request} requests failed: {reason}.");
                     }
 
-                    await SayAsync(
-                        parsed,
+                    await WriteLineAsync(
+                        parseResult,
                         $"Time taken to perform each {request} request: {(requestTime.Elapsed.TotalSeconds / count).ToString("F6", CultureInfo.InvariantCulture)}"
                     );
                 }
             }
         );
-        return verb;
+        return command;
     }
 
     /// <summary>Offers two choices until the input ends.</summary>
-    private static async Task ChooseAsync(
-        ParseResult parsed,
+    private static async Task RunMenuAsync(
+        ParseResult parseResult,
         CancellationToken stop,
         params (string Name, Func<Task> Run)[] choices
     )
@@ -203,20 +228,20 @@ internal static class ClientCommands
         {
             while (true)
             {
-                await SayAsync(parsed, "-----------------");
-                await SayAsync(parsed, "Select from following choices:");
-                foreach (var (number, choice) in choices.Index())
+                await WriteLineAsync(parseResult, "-----------------");
+                await WriteLineAsync(parseResult, "Select from following choices:");
+                foreach (var (index, choice) in choices.Index())
                 {
-                    await SayAsync(parsed, $"{number + 1}. {choice.Name}");
+                    await WriteLineAsync(parseResult, $"{index + 1}. {choice.Name}");
                 }
 
-                var chosen = await AskAsync(parsed, "Enter Choice (1 or 2):", stop);
+                var selection = await PromptAsync(parseResult, "Enter Choice (1 or 2):", stop);
                 await (
-                    chosen switch
+                    selection switch
                     {
                         "1" => choices[0].Run(),
                         "2" => choices[1].Run(),
-                        _ => SayAsync(parsed, $"'{chosen}' is neither 1 nor 2."),
+                        _ => WriteLineAsync(parseResult, $"'{selection}' is neither 1 nor 2."),
                     }
                 );
             }
@@ -227,79 +252,79 @@ internal static class ClientCommands
         }
     }
 
-    private static async Task PullAsync(GamesClient client, ParseResult parsed, CancellationToken stop)
+    private static async Task PollScoresAsync(OlympicsClient client, ParseResult parseResult, CancellationToken stop)
     {
-        using var next = new PeriodicTimer(PullEvery);
-        while (await next.WaitForNextTickAsync(stop))
+        using var timer = new PeriodicTimer(PullInterval);
+        while (await timer.WaitForNextTickAsync(stop))
         {
-            (string Request, string Of, string What)[] all =
+            (string Request, string Row, string Label)[] queries =
             [
-                .. Games.Teams.Select(team => ("getMedalTally", team, "Medal Tally")),
-                .. Games.Events.Select(game => ("getScore", game, "Score")),
+                .. ScoreService.Teams.Select(team => ("getMedalTally", team, "Medal Tally")),
+                .. ScoreService.Events.Select(eventName => ("getScore", eventName, "Score")),
             ];
-            foreach (var (request, of, what) in all)
+            foreach (var (request, row, label) in queries)
             {
-                await SayAsync(parsed, $"Getting {what} for {of}");
-                await client.AskAsync(true, stop, request, of);
+                await WriteLineAsync(parseResult, $"Getting {label} for {row}");
+                await client.CallAsync(true, stop, request, row);
             }
         }
     }
 
-    private static async Task ShowAsync(
-        GamesClient client,
-        ParseResult parsed,
-        string question,
+    private static async Task QueryAndPrintAsync(
+        OlympicsClient client,
+        ParseResult parseResult,
+        string prompt,
         string request,
         string title,
-        string name,
-        string between,
+        string valuesField,
+        string separator,
         CancellationToken stop
     )
     {
-        var answer = await client.AskAsync(true, stop, request, await AskAsync(parsed, question, stop));
-        if (answer?[name] is not JsonObject values)
+        var response = await client.CallAsync(true, stop, request, await PromptAsync(parseResult, prompt, stop));
+        if (response?[valuesField] is not JsonObject values)
         {
-            await SayAsync(parsed, $"{answer?["message"]}");
+            await WriteLineAsync(parseResult, $"{response?["message"]}");
             return;
         }
 
-        await SayAsync(parsed, title);
+        await WriteLineAsync(parseResult, title);
         foreach (var (column, value) in values)
         {
-            var seconds = double.Parse($"{answer["time"]![column]}", CultureInfo.InvariantCulture);
+            var seconds = double.Parse($"{response["time"]![column]}", CultureInfo.InvariantCulture);
             var time = DateTimeOffset.UnixEpoch.AddSeconds(seconds).LocalDateTime;
-            await SayAsync(
-                parsed,
+            await WriteLineAsync(
+                parseResult,
                 string.Create(
                     CultureInfo.InvariantCulture,
-                    $"{column}{between}{value} last updated at {time:ddd MMM} {time.Day, 2} {time:HH:mm:ss yyyy}"
+                    $"{column}{separator}{value} last updated at {time:ddd MMM} {time.Day, 2} {time:HH:mm:ss yyyy}"
                 )
             );
         }
     }
 
-    private static async Task TellAsync(Task<JsonObject?> asked, ParseResult parsed)
+    private static async Task PrintUpdateResultAsync(Task<JsonObject?> request, ParseResult parseResult)
     {
-        var answer = await asked;
-        await SayAsync(
-            parsed,
-            answer is null ? "No answer came, and it may have been done: look before you do it again."
-                : $"{answer["response"]}" == "success" ? "Operation Successful"
-                : $"{answer["message"]}"
+        var response = await request;
+        await WriteLineAsync(
+            parseResult,
+            response is null ? "No answer came, and it may have been done: look before you do it again."
+                : $"{response["response"]}" == "success" ? "Operation Successful"
+                : $"{response["message"]}"
         );
     }
 
     /// <exception cref="EndOfStreamException">The input has ended.</exception>
-    private static async Task<string> AskAsync(ParseResult parsed, string question, CancellationToken stop)
+    private static async Task<string> PromptAsync(ParseResult parseResult, string prompt, CancellationToken stop)
     {
-        await SayAsync(parsed, question);
+        await WriteLineAsync(parseResult, prompt);
         return (await Task.Run(StandardInput.Reader.ReadLine, stop).WaitAsync(stop))?.Trim()
             ?? throw new EndOfStreamException();
     }
 
-    private static Task SayAsync(ParseResult parsed, string line) =>
-        parsed.InvocationConfiguration.Output.WriteLineAsync(line);
+    private static Task WriteLineAsync(ParseResult parseResult, string line) =>
+        parseResult.InvocationConfiguration.Output.WriteLineAsync(line);
 
-    private static string List(IEnumerable<string> names) =>
+    private static string FormatList(IEnumerable<string> names) =>
         $"[{string.Join(", ", names.Select(name => $"'{name}'"))}]";
 }

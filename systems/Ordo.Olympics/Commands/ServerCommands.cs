@@ -18,73 +18,77 @@ internal static class ServerCommands
     private const string ScoresTopic = "olympics";
 
     /// <summary><c>ordo olympics up</c>.</summary>
-    public static Verb CreateUp() =>
+    public static CliCommand CreateUp() =>
         Create(
             "up",
             "Starts the dispatcher, the front-ends and the database, each in a process of its own. Ctrl-C ends them.",
-            $"ordo {SystemVerb.Name} up --n_servers 4",
-            async (options, parsed, stop) =>
+            $"ordo {SystemCommand.Name} up --n_servers 4",
+            async (options, parseResult, stop) =>
             {
-                await using var printer = new LinePrinter(parsed.InvocationConfiguration.Output);
-                string[] words = [.. options.WordsFor(parsed)];
-                var numbers = Enumerable.Range(0, parsed.GetValue(options.Servers)).ToList();
+                await using var printer = new LinePrinter(parseResult.InvocationConfiguration.Output);
+                string[] arguments = [.. options.GetChildArguments(parseResult)];
+                var numbers = Enumerable.Range(0, parseResult.GetValue(options.FrontEndCount)).ToList();
                 List<IPEndPoint> addresses =
                 [
-                    options.Dispatcher(parsed),
-                    .. numbers.Select(number => options.FrontEnd(parsed, number)),
-                    options.Database(parsed),
+                    options.GetDispatcherAddress(parseResult),
+                    .. numbers.Select(number => options.GetFrontEndAddress(parseResult, number)),
+                    options.GetDatabaseAddress(parseResult),
                 ];
-                ServerPorts.EnsureFree(addresses);
-                var set = new LocalSet([.. addresses.Select(address => $"{address}")]);
-                ServerProcesses? started = null;
-                await using var servers = started = new ServerProcesses(
+                KestrelHost.EnsurePortsFree(addresses);
+                var controller = new LocalServerController([.. addresses.Select(address => $"{address}")]);
+                ServerProcessGroup? started = null;
+                await using var servers = started = new ServerProcessGroup(
                     [
-                        [SystemVerb.Name, "dispatcher", .. words],
-                        .. numbers.Select(number => (string[])[SystemVerb.Name, "frontend", $"{number}", .. words]),
-                        [SystemVerb.Name, "database", .. words],
+                        [SystemCommand.Name, "dispatcher", .. arguments],
+                        .. numbers.Select(number =>
+                            (string[])[SystemCommand.Name, "frontend", $"{number}", .. arguments]
+                        ),
+                        [SystemCommand.Name, "database", .. arguments],
                     ],
                     (_, line) =>
                     {
                         printer.Print(line);
-                        set.Obey(line, started!);
+                        controller.HandleOutputLine(line, started!);
                     }
                 );
-                await servers.StartedAsync(stop);
-                printer.Print($"Scoreboard: http://{options.Dispatcher(parsed)}/");
+                await servers.WaitUntilStartedAsync(stop);
+                printer.Print($"Scoreboard: http://{options.GetDispatcherAddress(parseResult)}/");
                 printer.Print("Press CTRL+C to exit");
-                await servers.EndedAsync(stop);
+                await servers.WaitUntilStoppedAsync(stop);
             }
         );
 
     /// <summary><c>ordo olympics dispatcher</c>.</summary>
-    public static Verb CreateDispatcher() =>
+    public static CliCommand CreateDispatcher() =>
         Create(
             "dispatcher",
             "Leads clients to the front-ends, and draws the raffle.",
-            $"ordo {SystemVerb.Name} dispatcher",
-            (options, parsed, stop) =>
-                GamesServer.RunAsync(
+            $"ordo {SystemCommand.Name} dispatcher",
+            (options, parseResult, stop) =>
+                OlympicsServer.RunAsync(
                     options,
-                    parsed,
-                    Tier.Dispatcher,
-                    options.Dispatcher(parsed),
+                    parseResult,
+                    ServerTier.Dispatcher,
+                    options.GetDispatcherAddress(parseResult),
                     number: 0,
                     "Starting dispatcher at ",
-                    (server, end) =>
+                    (server, serverStop) =>
                     {
                         var registry = server.Registry;
-                        var face = new GetInterface(
-                            Tiers.Dispatcher(registry, async address =>
-                                await server.Peers.AskAsync(address, "ping", end) is not null
+                        var router = new RpcRouter(
+                            TierEndpoints.ForDispatcher(registry, async address =>
+                                await server.PeerClient.CallAsync(address, "ping", serverStop) is not null
                             )
                         );
                         return Task.FromResult(
-                            new Work(
+                            new TierHandlers(
                                 context =>
                                     context.Request.Path.Value == "/" && registry.FrontEnds is [var first, ..]
                                         ? Results.Redirect($"http://{first.Address}/").ExecuteAsync(context)
-                                        : face.AnswerAsync(context),
-                                parsed.GetValue(options.Draws) ? [token => DrawAsync(server, token)] : []
+                                        : router.HandleAsync(context),
+                                parseResult.GetValue(options.EnableRaffle)
+                                    ? [token => RunRaffleAsync(server, token)]
+                                    : []
                             )
                         );
                     },
@@ -93,163 +97,176 @@ internal static class ServerCommands
         );
 
     /// <summary><c>ordo olympics frontend N</c>.</summary>
-    public static Verb CreateFrontEnd()
+    public static CliCommand CreateFrontEnd()
     {
-        var number = VerbOptions.NumberArgument("N", "Which of the front-ends.", 0, GamesOptions.MaxServers - 1);
-        var host = GamesOptions.Host(
+        var number = CliOptions.NumberArgument("N", "Which of the front-ends.", 0, OlympicsOptions.MaxServers - 1);
+        var host = OlympicsOptions.HostOption(
             "--fes_ip",
             "Where it listens, when that is not beside the dispatcher.",
-            standard: null
+            defaultValue: null
         );
-        var verb = Create(
+        var command = Create(
             "frontend",
             "Shows scores to clients, and takes those of Cacofonix.",
-            $"ordo {SystemVerb.Name} frontend 1",
-            (options, parsed, stop) =>
+            $"ordo {SystemCommand.Name} frontend 1",
+            (options, parseResult, stop) =>
             {
-                var (place, address) = (parsed.GetValue(number), options.FrontEnd(parsed, parsed.GetValue(number)));
-                address.Address = parsed.GetValue(host) ?? address.Address;
-                return GamesServer.RunAsync(
+                var (frontEndId, address) = (
+                    parseResult.GetValue(number),
+                    options.GetFrontEndAddress(parseResult, parseResult.GetValue(number))
+                );
+                address.Address = parseResult.GetValue(host) ?? address.Address;
+                return OlympicsServer.RunAsync(
                     options,
-                    parsed,
-                    Tier.FrontEnd,
+                    parseResult,
+                    ServerTier.FrontEnd,
                     address,
-                    place,
-                    $"Starting server {place} at ",
-                    (server, end) => CreateFrontEndAsync(options, parsed, place, server, end),
+                    frontEndId,
+                    $"Starting server {frontEndId} at ",
+                    (server, serverStop) => CreateFrontEndAsync(options, parseResult, frontEndId, server, serverStop),
                     stop
                 );
             }
         );
-        verb.Add(number);
-        verb.Add(host);
-        return verb;
+        command.Add(number);
+        command.Add(host);
+        return command;
     }
 
     /// <summary><c>ordo olympics database</c>.</summary>
-    public static Verb CreateDatabase() =>
+    public static CliCommand CreateDatabase() =>
         Create(
             "database",
             "Serves the database API. With --store files, it also stores the scores.",
-            $"ordo {SystemVerb.Name} database",
-            (options, parsed, stop) =>
-                GamesServer.RunAsync(
+            $"ordo {SystemCommand.Name} database",
+            (options, parseResult, stop) =>
+                OlympicsServer.RunAsync(
                     options,
-                    parsed,
-                    Tier.Database,
-                    options.Database(parsed),
+                    parseResult,
+                    ServerTier.Database,
+                    options.GetDatabaseAddress(parseResult),
                     number: 0,
                     "Starting database at ",
-                    (server, end) => CreateDatabaseAsync(options, parsed, server, end),
+                    (server, serverStop) => CreateDatabaseAsync(options, parseResult, server, serverStop),
                     stop
                 )
         );
 
-    private static async Task<Work> CreateDatabaseAsync(
-        GamesOptions options,
-        ParseResult parsed,
-        GamesServer server,
+    private static async Task<TierHandlers> CreateDatabaseAsync(
+        OlympicsOptions options,
+        ParseResult parseResult,
+        OlympicsServer server,
         CancellationToken stop
     )
     {
         List<Func<CancellationToken, Task>> loops = [];
         IScoreStore store;
-        if (options.StoresFiles(parsed))
+        if (options.UsesFileStore(parseResult))
         {
-            var directory = server.Own(ScoreDirectory.Open(options.ScoreDirectory(parsed)));
-            store = new FileStore(directory, TimeProvider.System);
+            var directory = server.RegisterForDispose(ScoreDirectory.Open(options.GetScoreDirectory(parseResult)));
+            store = new FileScoreStore(directory, TimeProvider.System);
         }
         else
         {
-            var board = await server.JoinAsync<Scoreboard>(ScoresTopic, stop);
-            store = new ReplicatedStore(board, pullEvery: null, TimeProvider.System);
-            if (parsed.GetValue(options.Files) is { } path)
+            var board = await server.JoinReplicaAsync<Scoreboard>(ScoresTopic, stop);
+            store = new ReplicatedScoreStore(board, pullInterval: null, TimeProvider.System);
+            if (parseResult.GetValue(options.FilesDirectory) is { } path)
             {
-                var export = await ScoreExport.ImportAsync(server.Own(ScoreDirectory.Open(path)), board, stop);
-                loops.Add(export.RunAsync);
+                var exporter = await ScoreExporter.ImportAsync(
+                    server.RegisterForDispose(ScoreDirectory.Open(path)),
+                    board,
+                    stop
+                );
+                loops.Add(exporter.RunAsync);
             }
         }
 
         // The endpoints of the ring are added afterward, so that an election message does not count as load.
         var requests = new RequestCounter();
-        var games = new Games(store, GamesOptions.Secret, TimeProvider.System);
-        var methods = Tiers.Database(games).ToDictionary(entry => entry.Key, entry => requests.Count(entry.Value));
-        loops.AddRange(JoinRing(options, parsed, server, methods, () => requests.InProgress));
-        return new Work(new GetInterface(methods).AnswerAsync, loops);
+        var scoreService = new ScoreService(store, OlympicsOptions.Secret, TimeProvider.System);
+        var methods = TierEndpoints
+            .ForDatabase(scoreService)
+            .ToDictionary(entry => entry.Key, entry => requests.Track(entry.Value));
+        loops.AddRange(JoinRing(options, parseResult, server, methods, () => requests.InProgress));
+        return new TierHandlers(new RpcRouter(methods).HandleAsync, loops);
     }
 
-    private static async Task<Work> CreateFrontEndAsync(
-        GamesOptions options,
-        ParseResult parsed,
-        int place,
-        GamesServer server,
+    private static async Task<TierHandlers> CreateFrontEndAsync(
+        OlympicsOptions options,
+        ParseResult parseResult,
+        int frontEndId,
+        OlympicsServer server,
         CancellationToken stop
     )
     {
         var registry = server.Registry;
-        IScoreStore store = options.StoresFiles(parsed)
-            ? server.Own(new DatabaseClient($"{options.Database(parsed)}", GamesOptions.Secret))
-            : new ReplicatedStore(
-                await server.JoinAsync<Scoreboard>(ScoresTopic, stop),
-                parsed.GetValue(options.PullEvery),
+        IScoreStore store = options.UsesFileStore(parseResult)
+            ? server.RegisterForDispose(
+                new DatabaseClient($"{options.GetDatabaseAddress(parseResult)}", OlympicsOptions.Secret)
+            )
+            : new ReplicatedScoreStore(
+                await server.JoinReplicaAsync<Scoreboard>(ScoresTopic, stop),
+                parseResult.GetValue(options.PullInterval),
                 TimeProvider.System
             );
-        var games = new Games(store, GamesOptions.Secret, TimeProvider.System);
-        var group = await server.JoinAsync<SharedGroup>("olympics-multicast", stop);
-        var order = new OrderLoop(place, registry.Self, group, options.FollowsCluster(parsed));
-        var pushes = new Pushes(registry, store, () => order.FrontEnds, server.Peers);
-        var methods = Tiers.FrontEnd(games, server.Clock, registry, pushes, order);
-        new ForeignFrontEnd(group, order, games).AddTo(methods);
-        var ringLoops = JoinRing(options, parsed, server, methods, () =>
-            registry.Read(all => all.All.GetValueOrDefault(registry.Self)?.Clients ?? 0)
+        var scoreService = new ScoreService(store, OlympicsOptions.Secret, TimeProvider.System);
+        var group = await server.JoinReplicaAsync<ReplicatedGroup>("olympics-multicast", stop);
+        var multicast = new MulticastLoop(frontEndId, registry.SelfAddress, group, options.UsesClusterLog(parseResult));
+        var pushNotifier = new PushNotifier(registry, store, () => multicast.FrontEnds, server.PeerClient);
+        var methods = TierEndpoints.ForFrontEnd(scoreService, server.Clock, registry, pushNotifier, multicast);
+        new ForeignFrontEndEndpoints(group, multicast, scoreService).MapEndpoints(methods);
+        var ringLoops = JoinRing(options, parseResult, server, methods, () =>
+            registry.Read(state => state.Servers.GetValueOrDefault(registry.SelfAddress)?.ClientCount ?? 0)
         );
-        var face = new GetInterface(methods);
+        var router = new RpcRouter(methods);
 
         // Only the program that started all of them can end and start them; who sits before another machine may not.
-        var isOfSet =
-            IPAddress.IsLoopback(options.FrontEnd(parsed, place).Address)
-            && parsed.Tokens.Any(token => token.Value == ParentPipe.Word);
-        var web = new WebFace(
+        var isLocalChildProcess =
+            IPAddress.IsLoopback(options.GetFrontEndAddress(parseResult, frontEndId).Address)
+            && parseResult.Tokens.Any(token => token.Value == ParentWatcher.ChildArgument);
+        var scoreboardEndpoints = new ScoreboardEndpoints(
             store,
             registry,
-            order,
+            multicast,
             TimeProvider.System,
-            isOfSet ? (word, other) => server.Print(LocalSet.LineOf(word, other)) : null
+            isLocalChildProcess
+                ? (action, address) => server.Print(LocalServerController.FormatCommand(action, address))
+                : null
         );
-        return new Work(
+        return new TierHandlers(
             context =>
                 context.WebSockets.IsWebSocketRequest
-                    ? order.ListenAsync(context)
-                    : (web.Find(context.Request) ?? face.AnswerAsync)(context),
-            [.. ringLoops, order.RunAsync, order.CountAsync, pushes.RunAsync]
+                    ? multicast.AcceptLinkAsync(context)
+                    : (scoreboardEndpoints.FindHandler(context.Request) ?? router.HandleAsync)(context),
+            [.. ringLoops, multicast.RunAsync, multicast.ReportRequestsAsync, pushNotifier.RunAsync]
         );
     }
 
     /// <summary>Adds the endpoints of election and clock synchronization, and returns their enabled loops.</summary>
     private static List<Func<CancellationToken, Task>> JoinRing(
-        GamesOptions options,
-        ParseResult parsed,
-        GamesServer server,
-        Dictionary<(string, int), Method> methods,
+        OlympicsOptions options,
+        ParseResult parseResult,
+        OlympicsServer server,
+        Dictionary<(string, int), RpcHandler> methods,
         Func<int> load
     )
     {
         var ring = new RingMember(
             server.Registry,
-            options.Ring(parsed),
+            options.GetRingSettings(parseResult),
             load,
             server.Clock,
-            server.Peers,
+            server.PeerClient,
             server.Print
         );
-        ring.AddTo(methods);
+        ring.MapEndpoints(methods);
         List<Func<CancellationToken, Task>> loops = [ring.PassElectionsAsync];
-        if (parsed.GetValue(options.Elects))
+        if (parseResult.GetValue(options.EnableElections))
         {
             loops.Add(ring.StartElectionsAsync);
         }
 
-        if (parsed.GetValue(options.SetsClocks))
+        if (parseResult.GetValue(options.EnableClockSync))
         {
             loops.Add(ring.SynchronizeClocksAsync);
         }
@@ -257,48 +274,51 @@ internal static class ServerCommands
         return loops;
     }
 
-    private static Verb Create(
+    private static CliCommand Create(
         string name,
         string description,
         string example,
-        Func<GamesOptions, ParseResult, CancellationToken, Task> run
+        Func<OlympicsOptions, ParseResult, CancellationToken, Task> run
     )
     {
-        var options = new GamesOptions();
-        var verb = new Verb(name, description, example);
-        options.AddTo(verb);
-        verb.SetServer(
-            (parsed, stop) =>
+        var options = new OlympicsOptions();
+        var command = new CliCommand(name, description, example);
+        options.AddTo(command);
+        command.SetServerAction(
+            (parseResult, stop) =>
             {
-                options.Validate(parsed);
-                return run(options, parsed, stop);
+                options.Validate(parseResult);
+                return run(options, parseResult, stop);
             }
         );
-        return verb;
+        return command;
     }
 
     /// <summary>
     /// Draws a winner every few seconds from the list of any front-end: all have the same. One dispatcher does.
     /// </summary>
-    private static async Task DrawAsync(GamesServer server, CancellationToken stop)
+    private static async Task RunRaffleAsync(OlympicsServer server, CancellationToken stop)
     {
-        using var next = new PeriodicTimer(TimeSpan.FromSeconds(5));
-        while (await next.WaitForNextTickAsync(stop))
+        using var timer = new PeriodicTimer(TimeSpan.FromSeconds(5));
+        while (await timer.WaitForNextTickAsync(stop))
         {
             var frontEnds = server.Registry.FrontEnds;
-            if (frontEnds.Count == 0 || server.Registry.Read(all => all.Dispatcher) != server.Registry.Self)
+            if (
+                frontEnds.Count == 0
+                || server.Registry.Read(state => state.ActiveDispatcher) != server.Registry.SelfAddress
+            )
             {
                 continue;
             }
 
             var frontEnd = frontEnds[Random.Shared.Next(frontEnds.Count)].Address;
             var fraction = Random.Shared.NextDouble().ToString(CultureInfo.InvariantCulture);
-            var response = await server.Peers.AskAsync(frontEnd, $"chooseRaffleWinner/{fraction}", stop);
+            var response = await server.PeerClient.CallAsync(frontEnd, $"chooseRaffleWinner/{fraction}", stop);
             if (response?["winner"] is { } winner)
             {
                 server.Print($"Winner of Raffle is {winner}");
                 await Task.WhenAll(
-                    frontEnds.Select(each => server.Peers.AskAsync(each.Address, "clearReqQueue", stop))
+                    frontEnds.Select(target => server.PeerClient.CallAsync(target.Address, "clearReqQueue", stop))
                 );
             }
         }

@@ -13,7 +13,7 @@ namespace Ordo.Olympics.Commands;
 /// </remarks>
 /// <param name="store">The value of this server's <c>--store</c>.</param>
 /// <param name="directory">The full path of its score files, or null if it has none.</param>
-internal sealed class StoreGuard(Registry registry, string store, string? directory)
+internal sealed class StoreGuard(ServerRegistry registry, string store, string? directory)
 {
     private const double ProbeTimeoutSeconds = 10;
 
@@ -21,17 +21,17 @@ internal sealed class StoreGuard(Registry registry, string store, string? direct
 
     /// <summary>Returns when the cluster has recorded this server's store. Call it before the port opens.</summary>
     /// <exception cref="CommandException">The system uses the other store, and switching is not safe.</exception>
-    public async Task JoinAsync(Tier tier, CancellationToken stop)
+    public async Task RegisterStoreAsync(ServerTier tier, CancellationToken stop)
     {
-        var current = await SubmitAsync(new ServerChange.SetStore(store, Expected: null), stop);
+        var current = await SubmitAsync(new RegistryChange.SetStore(store, Expected: null), stop);
         if (current != store)
         {
             await SwitchAsync(current, stop);
         }
 
-        if (tier == Tier.Database)
+        if (tier == ServerTier.Database)
         {
-            await SubmitAsync(new ServerChange.SetScoreDirectory(directory), stop);
+            await SubmitAsync(new RegistryChange.SetScoreDirectory(directory), stop);
         }
     }
 
@@ -39,19 +39,19 @@ internal sealed class StoreGuard(Registry registry, string store, string? direct
     /// <exception cref="CommandException">The system has switched to the other store.</exception>
     public async Task WatchAsync(CancellationToken stop)
     {
-        while (registry.Read(all => all.Store) == store)
+        while (registry.Read(state => state.Store) == store)
         {
             await Task.Delay(CheckInterval, stop);
         }
 
-        var current = registry.Read(all => all.Store);
+        var current = registry.Read(state => state.Store);
         throw new CommandException($"The system has switched to --store {current}. Restart this server with it.");
     }
 
     private async Task SwitchAsync(string? current, CancellationToken stop)
     {
         var mismatch = $"This system uses --store {current}, but this server was started with --store {store}.";
-        var recorded = registry.Read(all => all.ScoreDirectory);
+        var recorded = registry.Read(state => state.ScoreDirectory);
         if (directory is null || directory != recorded)
         {
             var steps = recorded is null
@@ -62,7 +62,7 @@ internal sealed class StoreGuard(Registry registry, string store, string? direct
 
         // A server that responds may have just made the same switch. The cluster's response shows whether it has.
         var running = await FindRunningServerAsync(stop);
-        var change = new ServerChange.SetStore(store, Expected: running is null ? current : null);
+        var change = new RegistryChange.SetStore(store, Expected: running is null ? current : null);
         if (await SubmitAsync(change, stop) != store)
         {
             throw new CommandException(
@@ -74,14 +74,18 @@ internal sealed class StoreGuard(Registry registry, string store, string? direct
     /// <summary>Pings the servers, because the registry still lists those that were stopped together.</summary>
     private async Task<string?> FindRunningServerAsync(CancellationToken stop)
     {
-        using var peers = new Peers(ProbeTimeoutSeconds);
-        var servers = registry.Read(all => all.All.Values.Where(server => server.Tier != Tier.Dispatcher).ToList());
-        var responses = await Task.WhenAll(servers.Select(server => peers.AskAsync(server.Address, "ping", stop)));
+        using var peerClient = new PeerClient(ProbeTimeoutSeconds);
+        var servers = registry.Read(state =>
+            state.Servers.Values.Where(server => server.Tier != ServerTier.Dispatcher).ToList()
+        );
+        var responses = await Task.WhenAll(
+            servers.Select(server => peerClient.CallAsync(server.Address, "ping", stop))
+        );
         return servers.Where((_, index) => responses[index] is not null).FirstOrDefault()?.Address;
     }
 
     /// <summary>Retries until a quorum responds. Both changes are idempotent.</summary>
-    private async Task<string?> SubmitAsync(ServerChange change, CancellationToken stop)
+    private async Task<string?> SubmitAsync(RegistryChange change, CancellationToken stop)
     {
         while (true)
         {
@@ -89,9 +93,9 @@ internal sealed class StoreGuard(Registry registry, string store, string? direct
             {
                 return await registry.SubmitAsync(change).WaitAsync(stop);
             }
-            catch (OrdoException failure) when (failure is not OrdoRefusedException)
+            catch (OrdoException failure) when (failure is not OrdoRejectedException)
             {
-                ErrorLine.Tell($"Waiting for a quorum to check --store: {failure.Message}");
+                StandardError.WriteLine($"Waiting for a quorum to check --store: {failure.Message}");
                 await Task.Delay(CheckInterval, stop);
             }
         }

@@ -14,13 +14,14 @@ internal static class BerkeleyClocks
     /// How far apart correct clocks can be, in seconds. It must cover clocks that were never synchronized. Otherwise
     /// each of them counts as faulty, and all servers merely copy the leader's clock.
     /// </param>
-    public static double Average(IReadOnlyCollection<double> differences, double maxSpread) =>
+    public static double ComputeAverage(IReadOnlyCollection<double> differences, double maxSpread) =>
         differences
             .Select(lowest => differences.Where(other => other >= lowest && other - lowest <= maxSpread).ToList())
-            .MaxBy(close => close.Count)!
+            .MaxBy(closeClocks => closeClocks.Count)!
             .Average();
 
     /// <summary>Returns a server's offset after the round, which is the leader's old offset plus the average.</summary>
     /// <param name="difference">The difference that the server reported in this round.</param>
-    public static double Adjusted(double offset, double difference, double average) => offset + average - difference;
+    public static double ComputeAdjustedOffset(double offset, double difference, double average) =>
+        offset + average - difference;
 }

@@ -4,42 +4,50 @@ using Ordo.Systems.Core;
 namespace Ordo.Olympics.Core;
 
 /// <summary>How far the order of requests is, and which of them may win.</summary>
-/// <param name="Count">All requests so far.</param>
+/// <param name="RequestCount">All requests so far.</param>
 /// <param name="Entries">Every hundredth of them, until a draw takes them.</param>
-/// <param name="Latest">Which front-ends took the last ones, the newest last.</param>
-internal sealed record Raffle(long Count, ImmutableList<LamportTimestamp> Entries, IReadOnlyList<int> Latest)
+/// <param name="RecentSenders">Which front-ends took the last ones, the newest last.</param>
+internal sealed record Raffle(
+    long RequestCount,
+    ImmutableList<LamportTimestamp> Entries,
+    IReadOnlyList<int> RecentSenders
+)
 {
-    private const int Step = 100;
-    private const int MostEntries = 10_000; // Where nobody draws; a draw every five seconds finds two thousand at full load.
-    private const int Shown = 40;
+    private const int EntryInterval = 100;
+    private const int MaxEntries = 10_000; // Where nobody draws; a draw every five seconds finds two thousand at full load.
+    private const int MaxRecentSenders = 40;
 
     public static Raffle Empty { get; } = new(0, [], []);
 
     /// <summary>Without those that were in a draw.</summary>
-    public Raffle After(LamportTimestamp drawn) =>
-        Entries.Count > 0 && Entries[0].CompareTo(drawn) <= 0
+    public Raffle RemoveEntriesThrough(LamportTimestamp lastDrawn) =>
+        Entries.Count > 0 && Entries[0].CompareTo(lastDrawn) <= 0
             ? this with
             {
-                Entries = Entries.RemoveAll(entry => entry.CompareTo(drawn) <= 0),
+                Entries = Entries.RemoveAll(entry => entry.CompareTo(lastDrawn) <= 0),
             }
             : this;
 
     /// <summary>With the next requests, of which each is known by its place among them.</summary>
-    public Raffle Take(int requests, Func<int, LamportTimestamp> at)
+    public Raffle AddRequests(int requests, Func<int, LamportTimestamp> getTimestamp)
     {
         var entries = Entries;
-        for (var place = Step - 1 - (int)(Count % Step); place < requests; place += Step)
+        for (
+            var index = EntryInterval - 1 - (int)(RequestCount % EntryInterval);
+            index < requests;
+            index += EntryInterval
+        )
         {
-            entries = entries.Add(at(place));
+            entries = entries.Add(getTimestamp(index));
         }
 
-        var shown = Math.Min(requests, Shown);
+        var recentCount = Math.Min(requests, MaxRecentSenders);
         return new Raffle(
-            Count + requests,
-            entries.Count > MostEntries ? entries.RemoveRange(0, entries.Count - MostEntries) : entries,
+            RequestCount + requests,
+            entries.Count > MaxEntries ? entries.RemoveRange(0, entries.Count - MaxEntries) : entries,
             [
-                .. Latest.Skip(Latest.Count + shown - Shown),
-                .. Enumerable.Range(requests - shown, shown).Select(place => at(place).Sender),
+                .. RecentSenders.Skip(RecentSenders.Count + recentCount - MaxRecentSenders),
+                .. Enumerable.Range(requests - recentCount, recentCount).Select(index => getTimestamp(index).Sender),
             ]
         );
     }

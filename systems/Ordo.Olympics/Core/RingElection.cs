@@ -3,7 +3,7 @@ namespace Ordo.Olympics.Core;
 /// <summary>A server that takes part in an election.</summary>
 /// <param name="Id">Its address.</param>
 /// <param name="Load">The number of clients of a front end, or of requests in progress at the database.</param>
-internal sealed record Candidate(string Id, int Load);
+internal sealed record ElectionCandidate(string Id, int Load);
 
 /// <summary>The ring election algorithm (Tanenbaum and van Steen, "Distributed Systems", "A ring algorithm").</summary>
 /// <remarks>
@@ -14,9 +14,9 @@ internal static class RingElection
 {
     /// <summary>Handles an election message. An empty message starts an election.</summary>
     /// <returns>The message to pass on, or the leader to announce if the message has completed the ring.</returns>
-    public static (IReadOnlyList<Candidate> Message, Candidate? Leader) Receive(
-        IReadOnlyList<Candidate> message,
-        Candidate self
+    public static (IReadOnlyList<ElectionCandidate> Message, ElectionCandidate? Leader) Receive(
+        IReadOnlyList<ElectionCandidate> message,
+        ElectionCandidate self
     )
     {
         if (message.All(candidate => candidate.Id != self.Id))
@@ -29,6 +29,6 @@ internal static class RingElection
     }
 
     /// <summary>Returns the servers to try until one accepts the message. The last is the sender itself.</summary>
-    public static IEnumerable<string> Successors(string self, IReadOnlyList<string> ring) =>
+    public static IEnumerable<string> GetSuccessors(string self, IReadOnlyList<string> ring) =>
         [.. ring.SkipWhile(server => server != self).Skip(1), .. ring.TakeWhile(server => server != self), self];
 }

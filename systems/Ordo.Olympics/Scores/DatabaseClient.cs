@@ -12,27 +12,27 @@ internal sealed class DatabaseClient(string database, string secret) : IScoreSto
 {
     private const double TimeoutSeconds = 10;
 
-    private readonly Peers _peers = new(TimeoutSeconds);
+    private readonly PeerClient _peerClient = new(TimeoutSeconds);
 
-    public async ValueTask<IReadOnlyDictionary<string, Mark>?> ReadAsync(string row)
+    public async ValueTask<IReadOnlyDictionary<string, ScoreCell>?> ReadAsync(string row)
     {
-        var (method, values) = Games.Teams.Contains(row)
+        var (method, valuesField) = ScoreService.Teams.Contains(row)
             ? ("query_medal_tally_by_team", "medals")
             : ("query_score_by_game", "scores");
         var response = await CallAsync(isWrite: false, method, row);
         var file = ScoreFile.All.First(file => file.Row == row);
-        return file.ParseRow(response[values], response["time"]) ?? throw InvalidResponse();
+        return file.ParseRow(response[valuesField], response["time"]) ?? throw CreateInvalidResponseError();
     }
 
-    public Task WriteAsync(Change change)
+    public Task WriteAsync(ScoreChange change)
     {
-        if (change.Kind == ChangeKind.Add)
+        if (change.Kind == ScoreChangeKind.Add)
         {
-            var (medal, mark) = change.Marks.Single();
-            return CallAsync(isWrite: true, "increment_medal_tally", change.Row, medal, secret, mark.Time!);
+            var (medal, cell) = change.Cells.Single();
+            return CallAsync(isWrite: true, "increment_medal_tally", change.Row, medal, secret, cell.Time!);
         }
 
-        var (rome, gaul) = (change.Marks["Rome"], change.Marks["Gaul"]);
+        var (rome, gaul) = (change.Cells["Rome"], change.Cells["Gaul"]);
         string[] call = ["update_score_by_game", change.Row, $"{rome.Value}", $"{gaul.Value}", secret, rome.Time!];
         return CallAsync(isWrite: true, call);
     }
@@ -42,27 +42,28 @@ internal sealed class DatabaseClient(string database, string secret) : IScoreSto
         var response = await CallAsync(isWrite: false, "query_board");
         try
         {
-            return JsonSerializer.Deserialize<Scoreboard>($"{response["board"]}") ?? throw InvalidResponse();
+            return JsonSerializer.Deserialize<Scoreboard>($"{response["board"]}") ?? throw CreateInvalidResponseError();
         }
         catch (JsonException)
         {
-            throw InvalidResponse();
+            throw CreateInvalidResponseError();
         }
     }
 
-    public void Dispose() => _peers.Dispose();
+    public void Dispose() => _peerClient.Dispose();
 
     private async Task<JsonObject> CallAsync(bool isWrite, params string[] call)
     {
-        var response = await _peers.AskAsync(database, string.Join('/', call.Select(Uri.EscapeDataString)));
+        var response = await _peerClient.CallAsync(database, string.Join('/', call.Select(Uri.EscapeDataString)));
         if (response is null)
         {
             var advice = isWrite ? "The outcome is unknown. Read the value before you retry." : "Try again later.";
-            throw new RequestException($"The database at {database} did not respond. {advice}");
+            throw new RequestFailedException($"The database at {database} did not respond. {advice}");
         }
 
-        return Peers.IsSuccess(response) ? response : throw new RequestException($"{response["message"]}");
+        return PeerClient.IsSuccess(response) ? response : throw new RequestFailedException($"{response["message"]}");
     }
 
-    private RequestException InvalidResponse() => new($"The database at {database} sent an invalid response.");
+    private RequestFailedException CreateInvalidResponseError() =>
+        new($"The database at {database} sent an invalid response.");
 }

@@ -3,14 +3,14 @@ using Ordo.Olympics.Core;
 namespace Ordo.Olympics.Scores;
 
 /// <summary>Where a server reads and writes scores and medals. A row is one event or one team.</summary>
-/// <remarks>A method that fails throws <see cref="RequestException"/> or an <c>OrdoException</c>.</remarks>
+/// <remarks>A method that fails throws <see cref="RequestFailedException"/> or an <c>OrdoException</c>.</remarks>
 internal interface IScoreStore
 {
     /// <summary>Returns a row, or null if it was never written.</summary>
-    ValueTask<IReadOnlyDictionary<string, Mark>?> ReadAsync(string row);
+    ValueTask<IReadOnlyDictionary<string, ScoreCell>?> ReadAsync(string row);
 
     /// <summary>Applies a change, and completes once it is on disk.</summary>
-    Task WriteAsync(Change change);
+    Task WriteAsync(ScoreChange change);
 
     /// <summary>Returns all rows and the latest changes, for the scoreboard page and for push clients.</summary>
     ValueTask<Scoreboard> ReadBoardAsync();

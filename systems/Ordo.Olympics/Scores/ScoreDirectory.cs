@@ -9,7 +9,7 @@ internal sealed class ScoreDirectory(IDisk disk) : IDisposable
 {
     private const int MaxFileBytes = 4096;
 
-    private readonly StorageLock _lock = StorageLock.Take(disk);
+    private readonly StorageLock _lock = StorageLock.Acquire(disk);
 
     /// <summary>Locks a directory, which is created if it is missing.</summary>
     /// <exception cref="CommandException">The directory is in use or inaccessible.</exception>
@@ -33,8 +33,8 @@ internal sealed class ScoreDirectory(IDisk disk) : IDisposable
 
     /// <summary>Returns the row that a score file holds, or null if the file does not exist.</summary>
     /// <exception cref="CommandException">The file is invalid or cannot be read.</exception>
-    public IReadOnlyDictionary<string, Mark>? Load(ScoreFile file) =>
-        Read(file.Name) is { } content ? file.Parse(content, PathOf(file.Name)) : null;
+    public IReadOnlyDictionary<string, ScoreCell>? Load(ScoreFile file) =>
+        Read(file.Name) is { } content ? file.Parse(content, GetPath(file.Name)) : null;
 
     /// <summary>Returns the content of a file, or null if it does not exist.</summary>
     /// <exception cref="CommandException">The file cannot be read.</exception>
@@ -42,7 +42,7 @@ internal sealed class ScoreDirectory(IDisk disk) : IDisposable
     {
         try
         {
-            if (!disk.List().Contains(name))
+            if (!disk.ListFiles().Contains(name))
             {
                 return null;
             }
@@ -54,7 +54,7 @@ internal sealed class ScoreDirectory(IDisk disk) : IDisposable
         }
         catch (IOException error)
         {
-            throw new CommandException($"Cannot read {PathOf(name)}: {error.Message}");
+            throw new CommandException($"Cannot read {GetPath(name)}: {error.Message}");
         }
     }
 
@@ -74,7 +74,7 @@ internal sealed class ScoreDirectory(IDisk disk) : IDisposable
     }
 
     /// <summary>Returns the path of a file, for error messages.</summary>
-    public string PathOf(string name) => Path.Combine($"{disk}", name);
+    public string GetPath(string name) => Path.Combine($"{disk}", name);
 
     public void Dispose() => _lock.Dispose();
 }

@@ -10,19 +10,23 @@ internal sealed record ScoreFile(string Row, IReadOnlyList<string> Columns, stri
 {
     public static IReadOnlyList<ScoreFile> All { get; } =
     [
-        .. Games.Events.Select(game => new ScoreFile(game, Games.Teams, $"{game}_score.json")),
-        .. Games.Teams.Select(team => new ScoreFile(team, Games.Medals, $"{team}_medal.json")),
+        .. ScoreService.Events.Select(eventName => new ScoreFile(
+            eventName,
+            ScoreService.Teams,
+            $"{eventName}_score.json"
+        )),
+        .. ScoreService.Teams.Select(team => new ScoreFile(team, ScoreService.Medals, $"{team}_medal.json")),
     ];
 
-    public string Format(IReadOnlyDictionary<string, Mark> marks)
+    public string Format(IReadOnlyDictionary<string, ScoreCell> cells)
     {
-        var (values, times) = Games.Show(Columns, marks);
+        var (values, times) = ScoreService.FormatRow(Columns, cells);
         return new JsonArray(values, times).ToJsonString();
     }
 
     /// <param name="path">The path of the file, for the error message.</param>
     /// <exception cref="CommandException">The content is invalid.</exception>
-    public IReadOnlyDictionary<string, Mark> Parse(string content, string path)
+    public IReadOnlyDictionary<string, ScoreCell> Parse(string content, string path)
     {
         JsonNode? root;
         try
@@ -41,30 +45,30 @@ internal sealed record ScoreFile(string Row, IReadOnlyList<string> Columns, stri
     }
 
     /// <summary>Parses the two objects of a file or of a database response. Returns null if they are invalid.</summary>
-    public IReadOnlyDictionary<string, Mark>? ParseRow(JsonNode? values, JsonNode? times)
+    public IReadOnlyDictionary<string, ScoreCell>? ParseRow(JsonNode? values, JsonNode? times)
     {
         if (values is not JsonObject || times is not JsonObject)
         {
             return null;
         }
 
-        var marks = new Dictionary<string, Mark>();
+        var cells = new Dictionary<string, ScoreCell>();
         foreach (var column in Columns)
         {
             var time = $"{times[column]}";
             var isValid =
                 long.TryParse($"{values[column]}", NumberStyles.None, CultureInfo.InvariantCulture, out var value)
-                && value <= Games.MaxScore
+                && value <= ScoreService.MaxScore
                 && double.TryParse(time, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var seconds)
-                && seconds is >= 0 and < Games.TimeLimit;
+                && seconds is >= 0 and < ScoreService.MaxUnixSeconds;
             if (!isValid)
             {
                 return null;
             }
 
-            marks[column] = new Mark(value, time == "0" ? null : time);
+            cells[column] = new ScoreCell(value, time == "0" ? null : time);
         }
 
-        return marks;
+        return cells;
     }
 }

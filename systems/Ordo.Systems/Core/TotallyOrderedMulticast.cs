@@ -19,7 +19,7 @@ namespace Ordo.Systems.Core;
 /// <para>
 /// The caller sends what <see cref="Multicast"/> and <see cref="ReceiveMessage"/> return to every other member, over
 /// channels that neither reorder nor skip anything. Duplicates are harmless. After a channel may have lost something,
-/// the caller first sends <see cref="Retransmission"/> on it. A caller that restarts must store <see cref="GetState"/>
+/// the caller first sends <see cref="GetRetransmissions"/> on it. A caller that restarts must store <see cref="GetState"/>
 /// before it sends, atomically with the effects of the messages that it has delivered.
 /// </para>
 /// <para>
@@ -136,15 +136,15 @@ public sealed class TotallyOrderedMulticast<T>
     /// member has acknowledged them. The result depends on nothing that was sent earlier, so it is safe to receive it
     /// as a whole at any later time, and any number of times.
     /// </remarks>
-    public (IReadOnlyList<MulticastMessage<T>> Messages, IReadOnlyList<MulticastAck> Acks) Retransmission()
+    public (IReadOnlyList<MulticastMessage<T>> Messages, IReadOnlyList<MulticastAck> Acks) GetRetransmissions()
     {
         var messages = _holdBackQueue.Where(message => message.Timestamp.Sender == _self);
-        var acks = LatestAcks().Where(ack => ack.Member == _self && ack.Message.Sender != _self);
+        var acks = GetLatestAcks().Where(ack => ack.Member == _self && ack.Message.Sender != _self);
         return ([.. messages], [.. acks]);
     }
 
     /// <summary>Returns a copy of the state, from which the constructor resumes this member.</summary>
-    public MulticastState<T> GetState() => new(Clock, [.. _holdBackQueue], [.. LatestAcks()]);
+    public MulticastState<T> GetState() => new(Clock, [.. _holdBackQueue], [.. GetLatestAcks()]);
 
     private void AdvanceClock(long received) => Clock = checked(Math.Max(Clock, received) + 1);
 
@@ -163,7 +163,7 @@ public sealed class TotallyOrderedMulticast<T>
         }
     }
 
-    private IEnumerable<MulticastAck> LatestAcks() =>
+    private IEnumerable<MulticastAck> GetLatestAcks() =>
         _acknowledged
             .OrderBy(entry => entry.Key)
             .Select(entry => new MulticastAck(

@@ -29,12 +29,13 @@ public sealed class ConnectionTable(int capacity)
     /// outgoing connections.
     /// </summary>
     public static ConnectionTable Shared { get; } =
-        new(Math.Max(MinCapacity, (FileDescriptorLimit.Read() - FileDescriptorLimit.Reserve) / 2));
+        new(Math.Max(MinCapacity, (FileDescriptorLimit.Read() - FileDescriptorLimit.ReservedDescriptors) / 2));
 
     public int Capacity => capacity;
 
     /// <summary>Returns the limit of open files at which <see cref="Shared"/> has a given capacity.</summary>
-    public static int FileDescriptorsFor(int capacity) => FileDescriptorLimit.Reserve + (2 * capacity);
+    public static int GetRequiredFileDescriptors(int capacity) =>
+        FileDescriptorLimit.ReservedDescriptors + (2 * capacity);
 
     private void Enqueue(LinkedListNode<Entry> node, LinkedList<Entry> queue)
     {
@@ -78,7 +79,7 @@ public sealed class ConnectionTable(int capacity)
             Entry? evicted;
             lock (table._lock)
             {
-                evicted = FindQueueToShorten()?.First!.Value;
+                evicted = FindEvictionQueue()?.First!.Value;
                 if (evicted is not null)
                 {
                     table.Remove(evicted.Node);
@@ -91,7 +92,7 @@ public sealed class ConnectionTable(int capacity)
             return entry;
         }
 
-        private LinkedList<Entry>? FindQueueToShorten()
+        private LinkedList<Entry>? FindEvictionQueue()
         {
             if (_silent.Count + _active.Count >= maxConnections)
             {
@@ -102,7 +103,7 @@ public sealed class ConnectionTable(int capacity)
         }
     }
 
-    /// <summary>One open connection. <see cref="ServerPorts"/> provides it as a feature of the connection.</summary>
+    /// <summary>One open connection. <see cref="KestrelHost"/> provides it as a feature of the connection.</summary>
     public sealed class Entry : IDisposable
     {
         private readonly ConnectionTable _table;

@@ -43,7 +43,7 @@ internal sealed class LimitedSocketTransport(IConnectionListenerFactory sockets,
     }
 
     private sealed class Connection(ConnectionContext accepted, ConnectionTable.Entry entry)
-        : PassedConnection(accepted)
+        : DelegatingConnection(accepted)
     {
         private readonly ConnectionContext _accepted = accepted;
 

@@ -6,18 +6,18 @@ namespace Ordo.Transfer.Commands;
 /// <summary><c>ordo transfer key</c>: makes a key for <c>--key-file</c>.</summary>
 internal static class KeyCommand
 {
-    public static Verb Create()
+    public static CliCommand Create()
     {
-        var verb = new Verb(
+        var command = new CliCommand(
             "key",
             "Prints a new key. Put it into a file that only you may read, and give both sides the same.",
             "(umask 077; ordo transfer key > secret.key)"
         );
-        verb.SetAction(_ =>
+        command.SetAction(_ =>
         {
-            Console.Out.WriteLine(TransferKey.Create());
+            Console.Out.WriteLine(TransferKey.Generate());
             return 0;
         });
-        return verb;
+        return command;
     }
 }

@@ -24,20 +24,23 @@ internal static class ReceiveCommand
     /// <summary>
     /// For a program that wants every line of JSON: they wait for it, in some ten MB, and at the end for five seconds.
     /// </summary>
-    private static readonly LinePrinterOptions JsonLines = new()
+    private static readonly LinePrinterOptions JsonPrinterOptions = new()
     {
-        MaxWaiting = 65_536,
-        KeepsOldest = true,
-        Lost = JsonReceiver.Lost,
+        MaxQueuedLines = 65_536,
+        DropNewest = true,
+        FormatDropNotice = JsonReceiverReporter.FormatDropNotice,
         CloseTimeout = TimeSpan.FromSeconds(5),
     };
 
     /// <summary>The others are for looking at: of those that nobody reads in time the latest are kept.</summary>
-    private static readonly LinePrinterOptions TextLines = new() { Lost = PrintedReceiver.Lost };
-
-    public static Verb Create()
+    private static readonly LinePrinterOptions TextPrinterOptions = new()
     {
-        var port = VerbOptions.Port("Where to listen.");
+        FormatDropNotice = TextReceiverReporter.FormatDropNotice,
+    };
+
+    public static CliCommand Create()
+    {
+        var port = CliOptions.PortArgument("Where to listen.");
         var directory = new Option<string>("--dir")
         {
             Description = "Where files go; it is created when it is missing. Default: the working directory.",
@@ -60,15 +63,15 @@ internal static class ReceiveCommand
             Description =
                 "Take names with a part that begins with a dot, such as .bashrc or .ssh/authorized_keys; without it they are refused.",
         };
-        var maxSize = VerbOptions.Number(
+        var maxSize = CliOptions.NumberOption(
             "--max-size",
             "The largest file that is taken, in bytes. Default: what the disk has room for.",
             0,
             long.MaxValue
         );
-        var maxSessions = VerbOptions.Number(
+        var maxSessions = CliOptions.NumberOption(
             "--max-sessions",
-            $"How many senders are served at a time; classic ones have the room that those of the fast mode leave, for whom there is memory for {new FastReceiverOptions().MemorySessions}. Default {ClassicReceiverOptions.DefaultMaxSessions}.",
+            $"How many senders are served at a time; classic ones have the room that those of the fast mode leave, for whom there is memory for {new FastReceiverOptions().MaxSessionsByMemory}. Default {ClassicReceiverOptions.DefaultMaxSessions}.",
             1,
             MaxSessions
         );
@@ -77,9 +80,9 @@ internal static class ReceiveCommand
         {
             Description = "Speak only the classic protocol, with other receivers of Ordo too.",
         };
-        var key = KeyOption.Create();
-        var json = VerbOptions.Json();
-        var verb = new Verb(
+        var keyFile = KeyFileOption.Create();
+        var json = CliOptions.JsonOption();
+        var command = new CliCommand(
             "receive",
             "Receives files over UDP from 'ordo transfer send' and from clients of the classic protocol, until Ctrl-C. A file appears in the directory once it is whole.",
             "ordo transfer receive 7600",
@@ -96,102 +99,106 @@ internal static class ReceiveCommand
             maxSessions,
             fsync,
             classic,
-            key,
+            keyFile,
             json,
         };
-        verb.SetAction(
-            (parsed, _) =>
+        command.SetAction(
+            (parseResult, _) =>
             {
-                if (parsed.GetRequiredValue(directory).Length == 0)
+                if (parseResult.GetRequiredValue(directory).Length == 0)
                 {
-                    throw new CommandException("--dir must name a folder, not ''.", CommandException.Usage);
+                    throw new CommandException("--dir must name a folder, not ''.", CommandException.UsageExitCode);
                 }
 
-                var local = EndPoint(parsed.GetRequiredValue(host), parsed.GetRequiredValue(port));
-                var secret = parsed.GetValue(key) is { } file ? TransferKey.Load(file) : null;
-                if (secret is not null && parsed.GetValue(classic))
+                var local = ParseEndPoint(parseResult.GetRequiredValue(host), parseResult.GetRequiredValue(port));
+                var key = parseResult.GetValue(keyFile) is { } file ? TransferKey.Load(file) : null;
+                if (key is not null && parseResult.GetValue(classic))
                 {
                     throw new CommandException(
                         "the classic protocol has no keys: leave out --classic or --key-file.",
-                        CommandException.Usage
+                        CommandException.UsageExitCode
                     );
                 }
 
-                var sessions = (int)(parsed.GetValue(maxSessions) ?? ClassicReceiverOptions.DefaultMaxSessions);
-                var files = new InboxOptions(parsed.GetRequiredValue(directory))
+                var sessionLimit = (int)(
+                    parseResult.GetValue(maxSessions) ?? ClassicReceiverOptions.DefaultMaxSessions
+                );
+                var inboxOptions = new InboxOptions(parseResult.GetRequiredValue(directory))
                 {
-                    Overwrite = parsed.GetValue(overwrite),
-                    TakesHidden = parsed.GetValue(hidden),
-                    MaxSize = parsed.GetValue(maxSize) ?? long.MaxValue,
-                    Fsync = parsed.GetValue(fsync),
+                    Overwrite = parseResult.GetValue(overwrite),
+                    AllowHidden = parseResult.GetValue(hidden),
+                    MaxFileSize = parseResult.GetValue(maxSize) ?? long.MaxValue,
+                    Fsync = parseResult.GetValue(fsync),
                 };
                 var options = new ClassicReceiverOptions
                 {
-                    MaxSessions = sessions,
-                    OffersFast = !parsed.GetValue(classic),
-                    NeedsKey = secret is not null,
+                    MaxSessions = sessionLimit,
+                    SupportsFastMode = !parseResult.GetValue(classic),
+                    RequiresKey = key is not null,
                 };
                 return RunAsync(
                     local,
-                    files,
+                    inboxOptions,
                     options,
-                    new FastReceiverOptions { Key = secret, MaxSessions = sessions },
-                    parsed.GetValue(json)
+                    new FastReceiverOptions { Key = key, MaxSessions = sessionLimit },
+                    parseResult.GetValue(json)
                 );
             }
         );
-        return verb;
+        return command;
     }
 
     private static async Task<int> RunAsync(
         IPEndPoint local,
-        InboxOptions files,
+        InboxOptions inboxOptions,
         ClassicReceiverOptions options,
         FastReceiverOptions fastOptions,
         bool json
     )
     {
-        await using var output = new LinePrinter(Console.Out, json ? JsonLines : TextLines);
-        await using var errors = new LinePrinter(Console.Error, TextLines);
-        Action<string> trouble = line => errors.Print($"ordo: {PlainLine.Of(line)}");
-        IReceiverLines lines = json
-            ? new JsonReceiver(output.Print, trouble)
-            : new PrintedReceiver(output.Print, trouble);
-        var inbox = OpenInbox(files);
-        using var port = Addresses.Listen(() => UdpPort.Open(local), local);
-        using var receiver = new Receiver(
+        await using var output = new LinePrinter(Console.Out, json ? JsonPrinterOptions : TextPrinterOptions);
+        await using var errors = new LinePrinter(Console.Error, TextPrinterOptions);
+        Action<string> warn = line => errors.Print($"ordo: {LineSanitizer.Sanitize(line)}");
+        IReceiverReporter reporter = json
+            ? new JsonReceiverReporter(output.Print, warn)
+            : new TextReceiverReporter(output.Print, warn);
+        var inbox = OpenInbox(inboxOptions);
+        using var port = SocketHelpers.Listen(() => UdpPort.Open(local), local);
+        using var receiver = new FileReceiver(
             port,
             inbox,
-            lines,
+            reporter,
             options,
-            options.OffersFast ? new FastReceiver(port, inbox, lines, fastOptions) : null
+            options.SupportsFastMode ? new FastReceiver(port, inbox, reporter, fastOptions) : null
         );
-        using var signals = new StopSignals(receiver.Stop);
-        trouble($"files from {port.Local} go to '{inbox.Directory}'; Ctrl-C ends it.");
+        using var signals = new ShutdownSignals(receiver.Stop);
+        warn($"files from {port.LocalEndPoint} go to '{inbox.Directory}'; Ctrl-C ends it.");
         await Task.Run(receiver.Run);
         return 0;
     }
 
-    private static Inbox OpenInbox(InboxOptions files)
+    private static Inbox OpenInbox(InboxOptions inboxOptions)
     {
         try
         {
-            return Inbox.Open(files);
+            return Inbox.Open(inboxOptions);
         }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
-            throw new CommandException($"there can be no directory '{files.Directory}' for files: {failure.Message}");
+            throw new CommandException(
+                $"there can be no directory '{inboxOptions.Directory}' for files: {exception.Message}"
+            );
         }
     }
 
-    private static IPEndPoint EndPoint(string host, int port)
+    private static IPEndPoint ParseEndPoint(string host, int port)
     {
         var text = host == "localhost" ? DefaultHost : host.TrimStart('[').TrimEnd(']');
         return IPAddress.TryParse(text, out var address)
             ? new IPEndPoint(address, port)
             : throw new CommandException(
                 $"--host must be an IP address of this machine, such as {DefaultHost}, not '{host}'.",
-                CommandException.Usage
+                CommandException.UsageExitCode
             );
     }
 }

@@ -13,23 +13,28 @@ internal static class RelayCommand
 {
     private const double Percent = 100;
 
-    public static Verb Create()
+    public static CliCommand Create()
     {
-        var port = VerbOptions.Port("Where to listen, on this machine only.");
-        var server = VerbOptions.Address("server", "Where datagrams go on to; any server that speaks UDP.");
-        var loss = Part("--loss", "How many of 100 datagrams are lost, each way. Default 0.");
-        var reorder = Part(
+        var port = CliOptions.PortArgument("Where to listen, on this machine only.");
+        var server = CliOptions.AddressArgument("server", "Where datagrams go on to; any server that speaks UDP.");
+        var loss = CreatePercentOption("--loss", "How many of 100 datagrams are lost, each way. Default 0.");
+        var reorder = CreatePercentOption(
             "--reorder",
             "How many of 100 are held back by 5 ms, so that later ones overtake them. Default 0."
         );
-        var roundTrip = VerbOptions.Number("--rtt", "The round trip it adds, in milliseconds. Default 0.", 0, 60_000);
-        var rate = VerbOptions.Number(
+        var roundTrip = CliOptions.NumberOption(
+            "--rtt",
+            "The round trip it adds, in milliseconds. Default 0.",
+            0,
+            60_000
+        );
+        var rate = CliOptions.NumberOption(
             "--rate",
             "How many bytes a second pass each way; more wait 100 ms at most, and are lost then. Default: no limit.",
             1_000,
             long.MaxValue
         );
-        var verb = new Verb(
+        var command = new CliCommand(
             "relay",
             "Passes datagrams on and does to them what a bad network does: loses, delays and reorders. For trying a transfer, also of other programs, until Ctrl-C.",
             "ordo transfer relay 7601 127.0.0.1:7600 --loss 5 --rtt 20",
@@ -43,45 +48,48 @@ internal static class RelayCommand
             roundTrip,
             rate,
         };
-        verb.SetAction(
-            (parsed, _) =>
+        command.SetAction(
+            (parseResult, _) =>
                 RunAsync(
                     new RelayOptions(
-                        new IPEndPoint(IPAddress.Loopback, parsed.GetRequiredValue(port)),
-                        Addresses.Resolve(parsed.GetRequiredValue(server))
+                        new IPEndPoint(IPAddress.Loopback, parseResult.GetRequiredValue(port)),
+                        SocketHelpers.Resolve(parseResult.GetRequiredValue(server))
                     )
                     {
-                        Loss = parsed.GetValue(loss) / Percent,
-                        Reordered = parsed.GetValue(reorder) / Percent,
-                        Delay = TimeSpan.FromMilliseconds((parsed.GetValue(roundTrip) ?? 0) / 2.0),
-                        Rate = parsed.GetValue(rate) ?? 0,
+                        LossProbability = parseResult.GetValue(loss) / Percent,
+                        ReorderProbability = parseResult.GetValue(reorder) / Percent,
+                        OneWayDelay = TimeSpan.FromMilliseconds((parseResult.GetValue(roundTrip) ?? 0) / 2.0),
+                        BytesPerSecond = parseResult.GetValue(rate) ?? 0,
                     }
                 )
         );
-        return verb;
+        return command;
     }
 
     private static async Task<int> RunAsync(RelayOptions options)
     {
-        if (options.Listen.Equals(options.Server))
+        if (options.ListenEndPoint.Equals(options.ServerEndPoint))
         {
             throw new CommandException(
-                $"the relay at {options.Listen} would send to itself: name the server's port.",
-                CommandException.Usage
+                $"the relay at {options.ListenEndPoint} would send to itself: name the server's port.",
+                CommandException.UsageExitCode
             );
         }
 
-        using var relay = Addresses.Listen(() => new UdpRelay(options), options.Listen);
-        using var signals = new StopSignals(relay.Stop);
-        ErrorLine.Tell($"datagrams to {relay.Local} go to {options.Server}; Ctrl-C ends it.");
+        using var relay = SocketHelpers.Listen(() => new UdpRelay(options), options.ListenEndPoint);
+        using var signals = new ShutdownSignals(relay.Stop);
+        StandardError.WriteLine($"datagrams to {relay.LocalEndPoint} go to {options.ServerEndPoint}; Ctrl-C ends it.");
         await Task.Run(relay.Run);
-        ErrorLine.Tell(
-            string.Create(CultureInfo.InvariantCulture, $"{relay.Passed} datagrams passed, {relay.Lost} did not.")
+        StandardError.WriteLine(
+            string.Create(
+                CultureInfo.InvariantCulture,
+                $"{relay.ForwardedCount} datagrams passed, {relay.DroppedCount} did not."
+            )
         );
         return 0;
     }
 
-    private static Option<double> Part(string name, string description) =>
+    private static Option<double> CreatePercentOption(string name, string description) =>
         new(name)
         {
             Description = $"{description} [0 to 100]",
@@ -90,11 +98,11 @@ internal static class RelayCommand
             {
                 var text = result.Tokens[0].Value;
                 if (
-                    double.TryParse(text, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var part)
-                    && part <= Percent
+                    double.TryParse(text, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var percent)
+                    && percent <= Percent
                 )
                 {
-                    return part;
+                    return percent;
                 }
 
                 result.AddError($"{name} must be 0 to 100, not '{text}'");

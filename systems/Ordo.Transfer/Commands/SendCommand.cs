@@ -12,10 +12,10 @@ namespace Ordo.Transfer.Commands;
 /// <summary><c>ordo transfer send HOST:PORT FILE [NAME]</c>: sends files and folders.</summary>
 internal static class SendCommand
 {
-    public static Verb Create()
+    public static CliCommand Create()
     {
-        var server = VerbOptions.Address("server", "Who gets the file.");
-        var words = new Argument<string[]>("file")
+        var server = CliOptions.AddressArgument("server", "Who gets the file.");
+        var paths = new Argument<string[]>("file")
         {
             Description =
                 "The file, and what to call it there; without a NAME it keeps its own. With --all every word is a file or a folder. Of a folder its files are sent; links, pipes and devices in it are left out.",
@@ -30,15 +30,15 @@ internal static class SendCommand
         {
             Description = "Speak only the classic protocol, with a receiver of Ordo too.",
         };
-        var key = KeyOption.Create();
-        var patience = VerbOptions.Seconds(
+        var keyFile = KeyFileOption.Create();
+        var timeout = CliOptions.SecondsOption(
             "--timeout",
             "How long to wait for a receiver that says nothing, in the fast mode. Default 30.",
             0.5,
             86_400
         );
-        var json = VerbOptions.Json();
-        var verb = new Verb(
+        var json = CliOptions.JsonOption();
+        var command = new CliCommand(
             "send",
             "Sends a file over UDP to 'ordo transfer receive', or to a server of the classic protocol. It ends with exit code 0 when the other side has all of it.",
             "ordo transfer send 127.0.0.1:7600 photo.jpg",
@@ -48,39 +48,39 @@ internal static class SendCommand
         )
         {
             server,
-            words,
+            paths,
             all,
             classic,
-            key,
-            patience,
+            keyFile,
+            timeout,
             json,
         };
-        verb.SetAction(parsed =>
+        command.SetAction(parseResult =>
         {
-            var to = parsed.GetRequiredValue(server);
-            var items = SendList.Of(parsed.GetRequiredValue(words), parsed.GetValue(all));
-            using var stop = new StopSignals();
-            var secret = parsed.GetValue(key) is { } file ? TransferKey.Load(file) : null;
-            if (secret is not null && parsed.GetValue(classic))
+            var target = parseResult.GetRequiredValue(server);
+            var items = SendItemCollector.FromArguments(parseResult.GetRequiredValue(paths), parseResult.GetValue(all));
+            using var stop = new ShutdownSignals();
+            var key = parseResult.GetValue(keyFile) is { } file ? TransferKey.Load(file) : null;
+            if (key is not null && parseResult.GetValue(classic))
             {
                 throw new CommandException(
                     "the classic protocol has no keys: leave out --classic or --key-file.",
-                    CommandException.Usage
+                    CommandException.UsageExitCode
                 );
             }
 
-            var options = new FastSendOptions(to.ToString())
+            var options = new FastSendOptions(target.ToString())
             {
-                Key = secret,
-                Patience = parsed.GetValue(patience) ?? FastSendOptions.DefaultPatience,
+                Key = key,
+                IdleTimeout = parseResult.GetValue(timeout) ?? FastSendOptions.DefaultIdleTimeout,
             };
-            return Run(to, items, parsed.GetValue(classic), options, parsed.GetValue(json), stop.Token);
+            return Run(target, items, parseResult.GetValue(classic), options, parseResult.GetValue(json), stop.Token);
         });
-        return verb;
+        return command;
     }
 
     private static int Run(
-        HostAndPort to,
+        HostAndPort target,
         IReadOnlyList<SendItem> items,
         bool classic,
         FastSendOptions options,
@@ -88,13 +88,13 @@ internal static class SendCommand
         CancellationToken stop
     )
     {
-        var server = Addresses.Resolve(to);
+        var server = SocketHelpers.Resolve(target);
         using var port = UdpPort.Open(
             new IPEndPoint(server.AddressFamily == AddressFamily.InterNetwork ? IPAddress.Any : IPAddress.IPv6Any, 0)
         );
-        using var console = new SenderConsole(isClassicShown: !json);
-        using var waking = stop.Register(port.Wake);
-        var sender = new FileSender(port, server.ToPeer(), to, console, json);
+        using var console = new SenderConsole(showClassicOutput: !json);
+        using var wakeRegistration = stop.Register(port.Wake);
+        var sender = new FileSender(port, server.ToPeer(), target, console, json);
         sender.Run(items, classic, options, stop);
         return 0;
     }

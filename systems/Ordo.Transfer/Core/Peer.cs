@@ -5,5 +5,5 @@ namespace Ordo.Transfer.Core;
 /// </summary>
 /// <remarks>It is a value, so that none is allocated for each datagram.</remarks>
 /// <param name="Address">The 16 bytes of the address, most significant first.</param>
-/// <param name="Scope">The interface of a link-local address, otherwise 0.</param>
-internal readonly record struct Peer(UInt128 Address, ushort Port, uint Scope = 0);
+/// <param name="ScopeId">The interface of a link-local address, otherwise 0.</param>
+internal readonly record struct Peer(UInt128 Address, ushort Port, uint ScopeId = 0);

@@ -11,7 +11,7 @@ namespace Ordo.Transfer.Keys;
 internal sealed class TransferKey
 {
     /// <summary>The bytes of a new key.</summary>
-    private const int NewSize = 32;
+    private const int GeneratedKeySize = 32;
 
     /// <summary>Fewer bytes could be guessed from one recorded datagram.</summary>
     private const int MinSize = 16;
@@ -38,16 +38,16 @@ internal sealed class TransferKey
                     $"'{path}' is no key of {MinSize} to {MaxSize} bytes: name the file that 'ordo transfer key' has made, the same on both sides."
                 );
         }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
-            throw new CommandException($"the key file '{path}' cannot be read: {failure.Message}");
+            throw new CommandException($"the key file '{path}' cannot be read: {exception.Message}");
         }
     }
 
-    public static string Create() => Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(NewSize));
+    public static string Generate() => Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(GeneratedKeySize));
 
     /// <summary>A key for one use.</summary>
     /// <param name="salt">What makes it like no other: nonces.</param>
-    public void Derive(ReadOnlySpan<byte> salt, ReadOnlySpan<byte> use, Span<byte> key) =>
-        HKDF.DeriveKey(HashAlgorithmName.SHA256, _secret, key, salt, use);
+    public void Derive(ReadOnlySpan<byte> salt, ReadOnlySpan<byte> label, Span<byte> key) =>
+        HKDF.DeriveKey(HashAlgorithmName.SHA256, _secret, key, salt, label);
 }

@@ -14,9 +14,9 @@ internal sealed class RelayThread : IDisposable
         _thread.Start();
     }
 
-    public IPEndPoint Local => _relay.Local;
+    public IPEndPoint LocalEndPoint => _relay.LocalEndPoint;
 
-    public long Lost => _relay.Lost;
+    public long DroppedCount => _relay.DroppedCount;
 
     public void Dispose()
     {

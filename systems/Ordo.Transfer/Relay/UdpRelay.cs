@@ -19,60 +19,63 @@ internal sealed class UdpRelay : IDisposable
     private const int MaxClients = 64;
 
     /// <summary>Datagrams that are held at once; more are lost, as in a router.</summary>
-    private const int MaxHeld = 200_000;
+    private const int MaxDelayedDatagrams = 200_000;
 
-    private static readonly TimeSpan IdleAfter = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan IdleThreshold = TimeSpan.FromSeconds(2);
 
     private readonly RelayOptions _options;
-    private readonly UdpPort _front;
+    private readonly UdpPort _listenPort;
     private readonly Dictionary<Peer, Client> _clients = [];
-    private readonly PriorityQueue<Held, (long At, long Order)> _held = new();
-    private readonly RelayWay _there;
-    private readonly RelayWay _back;
-    private readonly IPEndPoint _any;
-    private Instant _lastPassed = Instant.Never;
-    private long _order;
+    private readonly PriorityQueue<DelayedDatagram, (long DueAt, long Sequence)> _delayed = new();
+    private readonly SimulatedLink _uplink;
+    private readonly SimulatedLink _downlink;
+    private readonly IPEndPoint _anyEndPoint;
+    private Instant _lastActivityAt = Instant.DistantPast;
+    private long _nextSequence;
     private volatile bool _isStopped;
 
     public UdpRelay(RelayOptions options)
     {
         _options = options;
-        _front = UdpPort.Open(options.Listen);
-        (_there, _back) = (new RelayWay(options, new SeededRandom(1)), new RelayWay(options, new SeededRandom(2)));
-        _any = new IPEndPoint(
-            options.Server.Address.AddressFamily == System.Net.Sockets.AddressFamily.InterNetwork
+        _listenPort = UdpPort.Open(options.ListenEndPoint);
+        (_uplink, _downlink) = (
+            new SimulatedLink(options, new SeededRandom(1)),
+            new SimulatedLink(options, new SeededRandom(2))
+        );
+        _anyEndPoint = new IPEndPoint(
+            options.ServerEndPoint.Address.AddressFamily == System.Net.Sockets.AddressFamily.InterNetwork
                 ? IPAddress.Any
                 : IPAddress.IPv6Any,
             0
         );
     }
 
-    public IPEndPoint Local => _front.Local;
+    public IPEndPoint LocalEndPoint => _listenPort.LocalEndPoint;
 
-    public long Passed { get; private set; }
+    public long ForwardedCount { get; private set; }
 
-    public long Lost { get; private set; }
+    public long DroppedCount { get; private set; }
 
     /// <summary>Relays until <see cref="Stop"/>. It takes the calling thread.</summary>
     public void Run()
     {
         while (!_isStopped)
         {
-            var now = LoopClock.Now;
-            var count = TakeFront(now);
+            var now = MonotonicClock.Now;
+            var count = ReceiveFromClients(now);
             foreach (var client in _clients.Values)
             {
-                count += TakeBack(client, now);
+                count += ReceiveFromServer(client, now);
             }
 
-            Release(LoopClock.Now);
+            SendDueDatagrams(MonotonicClock.Now);
             if (count == 0)
             {
                 Wait();
             }
             else
             {
-                _lastPassed = now;
+                _lastActivityAt = now;
             }
         }
     }
@@ -81,12 +84,12 @@ internal sealed class UdpRelay : IDisposable
     public void Stop()
     {
         _isStopped = true;
-        _front.Wake();
+        _listenPort.Wake();
     }
 
     public void Dispose()
     {
-        _front.Dispose();
+        _listenPort.Dispose();
         foreach (var client in _clients.Values)
         {
             client.Port.Dispose();
@@ -97,110 +100,113 @@ internal sealed class UdpRelay : IDisposable
     private void Wait()
     {
         // As long as datagrams come, those of the server wait no longer than a wake-up takes.
-        const long BusyMicroseconds = 50;
-        const long IdleMicroseconds = 5_000;
-        var poll = LoopClock.Now - _lastPassed < IdleAfter ? BusyMicroseconds : IdleMicroseconds;
-        var next = _held.TryPeek(out _, out var first)
-            ? Math.Max(0, first.At - LoopClock.Now.Microseconds)
+        const long BusyPollMicroseconds = 50;
+        const long IdlePollMicroseconds = 5_000;
+        var poll = MonotonicClock.Now - _lastActivityAt < IdleThreshold ? BusyPollMicroseconds : IdlePollMicroseconds;
+        var next = _delayed.TryPeek(out _, out var first)
+            ? Math.Max(0, first.DueAt - MonotonicClock.Now.Microseconds)
             : long.MaxValue;
-        _front.Wait(_clients.Count == 0 ? -1 : Math.Min(next, poll));
+        _listenPort.Wait(_clients.Count == 0 ? -1 : Math.Min(next, poll));
     }
 
-    private int TakeFront(Instant now)
+    private int ReceiveFromClients(Instant now)
     {
-        var count = _front.Receive();
+        var count = _listenPort.Receive();
         for (var i = 0; i < count; i++)
         {
-            var datagram = _front.Received(i, out var from);
-            var client = ClientOf(from, now);
-            Hold(_there, datagram, client.Port, client.Server, now);
+            var datagram = _listenPort.GetReceivedDatagram(i, out var from);
+            var client = GetOrAddClient(from, now);
+            Forward(_uplink, datagram, client.Port, client.Server, now);
         }
 
         return count;
     }
 
-    private int TakeBack(Client client, Instant now)
+    private int ReceiveFromServer(Client client, Instant now)
     {
         var count = client.Port.Receive();
         for (var i = 0; i < count; i++)
         {
-            var datagram = client.Port.Received(i, out var from);
+            var datagram = client.Port.GetReceivedDatagram(i, out var from);
             client.Server = from;
-            Hold(_back, datagram, _front, client.Peer, now);
+            Forward(_downlink, datagram, _listenPort, client.Peer, now);
         }
 
         return count;
     }
 
-    private Client ClientOf(Peer from, Instant now)
+    private Client GetOrAddClient(Peer from, Instant now)
     {
         if (!_clients.TryGetValue(from, out var client))
         {
             if (_clients.Count == MaxClients)
             {
-                ForgetOldest();
+                EvictOldestClient();
             }
 
-            client = new Client(from, UdpPort.Open(_any), _options.Server.ToPeer());
+            client = new Client(from, UdpPort.Open(_anyEndPoint), _options.ServerEndPoint.ToPeer());
             _clients.Add(from, client);
         }
 
-        client.Heard = now;
+        client.LastReceivedAt = now;
         return client;
     }
 
-    private void ForgetOldest()
+    private void EvictOldestClient()
     {
         Client? oldest = null;
         foreach (var client in _clients.Values)
         {
-            oldest = oldest is null || client.Heard < oldest.Heard ? client : oldest;
+            oldest = oldest is null || client.LastReceivedAt < oldest.LastReceivedAt ? client : oldest;
         }
 
-        Release(Instant.Forever);
+        SendDueDatagrams(Instant.DistantFuture);
         _clients.Remove(oldest!.Peer);
         oldest.Port.Dispose();
     }
 
-    private void Hold(RelayWay way, ReadOnlySpan<byte> datagram, UdpPort port, Peer to, Instant now)
+    private void Forward(SimulatedLink link, ReadOnlySpan<byte> datagram, UdpPort port, Peer to, Instant now)
     {
         Span<Instant> departures = stackalloc Instant[2];
-        var copies = way.Pass(datagram.Length, now, departures);
-        Lost += copies == 0 ? 1 : 0;
+        var copies = link.ScheduleDepartures(datagram.Length, now, departures);
+        DroppedCount += copies == 0 ? 1 : 0;
         for (var i = 0; i < copies; i++)
         {
             if (departures[i] <= now)
             {
-                datagram.CopyTo(port.Take(datagram.Length, to));
-                Passed++;
+                datagram.CopyTo(port.GetSendBuffer(datagram.Length, to));
+                ForwardedCount++;
             }
-            else if (_held.Count < MaxHeld)
+            else if (_delayed.Count < MaxDelayedDatagrams)
             {
                 var bytes = ArrayPool<byte>.Shared.Rent(datagram.Length);
                 datagram.CopyTo(bytes);
-                _held.Enqueue(new Held(port, to, bytes, datagram.Length), (departures[i].Microseconds, _order++));
+                _delayed.Enqueue(
+                    new DelayedDatagram(port, to, bytes, datagram.Length),
+                    (departures[i].Microseconds, _nextSequence++)
+                );
             }
         }
     }
 
-    private void Release(Instant now)
+    private void SendDueDatagrams(Instant now)
     {
-        while (_held.TryPeek(out var held, out var at) && at.At <= now.Microseconds)
+        while (_delayed.TryPeek(out var delayed, out var priority) && priority.DueAt <= now.Microseconds)
         {
-            _held.Dequeue();
-            held.Bytes.AsSpan(0, held.Size).CopyTo(held.Port.Take(held.Size, held.To));
-            ArrayPool<byte>.Shared.Return(held.Bytes);
-            Passed++;
+            _delayed.Dequeue();
+            delayed.Bytes.AsSpan(0, delayed.Size).CopyTo(delayed.Port.GetSendBuffer(delayed.Size, delayed.To));
+            ArrayPool<byte>.Shared.Return(delayed.Bytes);
+            ForwardedCount++;
         }
 
-        _front.Flush();
+        _listenPort.Flush();
         foreach (var client in _clients.Values)
         {
             client.Port.Flush();
         }
     }
 
-    private readonly record struct Held(UdpPort Port, Peer To, byte[] Bytes, int Size);
+    private readonly record struct DelayedDatagram(UdpPort Port, Peer To, byte[] Bytes, int Size);
 
     private sealed class Client(Peer peer, UdpPort port, Peer server)
     {
@@ -210,6 +216,6 @@ internal sealed class UdpRelay : IDisposable
 
         public Peer Server { get; set; } = server;
 
-        public Instant Heard { get; set; }
+        public Instant LastReceivedAt { get; set; }
     }
 }

@@ -35,23 +35,23 @@ internal sealed class FileSender(UdpPort port, Peer server, HostAndPort address,
             }
             else
             {
-                SendByEither(items, options, stop);
+                SendWithNegotiation(items, options, stop);
             }
         }
-        catch (CommandException failure)
+        catch (CommandException exception)
         {
-            _report.GiveUp(items, failure.Message);
+            _report.ReportAborted(items, exception.Message);
             throw;
         }
         catch (OperationCanceledException)
         {
-            _report.GiveUp(items, "stopped");
+            _report.ReportAborted(items, "stopped");
             throw new CommandException(
-                $"stopped; {_report.Stored} of {items.Count} files are stored, send the same again to go on."
+                $"stopped; {_report.StoredCount} of {items.Count} files are stored, send the same again to go on."
             );
         }
 
-        _report.End();
+        _report.Complete();
     }
 
     private void SendClassic(IReadOnlyList<SendItem> items, CancellationToken stop)
@@ -59,60 +59,60 @@ internal sealed class FileSender(UdpPort port, Peer server, HostAndPort address,
         if (items.FirstOrDefault(item => item.IsTooLongForClassic) is { } tooLong)
         {
             throw new CommandException(
-                $"'{tooLong.Name}' is too long a name for the classic protocol: give one of at most {SendItem.MaxClassicName} bytes.",
-                CommandException.Usage
+                $"'{tooLong.Name}' is too long a name for the classic protocol: give one of at most {SendItem.MaxClassicNameBytes} bytes.",
+                CommandException.UsageExitCode
             );
         }
 
-        ClassicFiles.CheckNames(items);
-        var classic = NewClassic();
+        ClassicBatchSender.EnsureUniqueNames(items);
+        var classic = CreateClassicSender();
         foreach (var item in items)
         {
-            classic.Send(item, isMarked: false, stop);
+            classic.Send(item, supportsFastMode: false, stop);
         }
     }
 
     /// <summary>
     /// Begins as a classic sender that shows it could do more; if the server can, too, all files go by the fast mode.
     /// </summary>
-    private void SendByEither(IReadOnlyList<SendItem> items, FastSendOptions options, CancellationToken stop)
+    private void SendWithNegotiation(IReadOnlyList<SendItem> items, FastSendOptions options, CancellationToken stop)
     {
-        var classic = NewClassic();
+        var classic = CreateClassicSender();
         var next = 0;
-        SenderStep? step = null;
-        while (step is null && next < items.Count)
+        ClassicSenderAction? outcome = null;
+        while (outcome is null && next < items.Count)
         {
-            step = classic.Send(items[next++], isMarked: true, stop);
+            outcome = classic.Send(items[next++], supportsFastMode: true, stop);
         }
 
-        if (step == SenderStep.PeerIsOrdo)
+        if (outcome == ClassicSenderAction.UpgradeToFastMode)
         {
-            _report.TryAgain();
+            _report.ClearErrors();
             SendFast(items, options, stop);
             return;
         }
 
-        ClassicFiles.CheckNames(items);
+        ClassicBatchSender.EnsureUniqueNames(items);
         foreach (var item in items.Skip(next))
         {
-            classic.Send(item, isMarked: false, stop);
+            classic.Send(item, supportsFastMode: false, stop);
         }
     }
 
     private void SendFast(IReadOnlyList<SendItem> items, FastSendOptions options, CancellationToken stop)
     {
-        var began = LoopClock.Now;
-        var send = new FastSend(port, server, items, options, console);
+        var startedAt = MonotonicClock.Now;
+        var loop = new FastSendLoop(port, server, items, options, console);
         try
         {
-            send.Run(stop);
+            loop.Run(stop);
         }
         finally
         {
-            console.Clear();
-            _report.FastSettled(items, send.Results, began);
+            console.ClearProgress();
+            _report.ReportFastResults(items, loop.Results, startedAt);
         }
     }
 
-    private ClassicFiles NewClassic() => new(port, server, address, console, _report);
+    private ClassicBatchSender CreateClassicSender() => new(port, server, address, console, _report);
 }

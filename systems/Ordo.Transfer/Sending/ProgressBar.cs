@@ -7,52 +7,52 @@ namespace Ordo.Transfer.Sending;
 internal static class ProgressBar
 {
     private const int BarWidth = 24;
-    private const string Units = " kMGTPE";
+    private const string UnitPrefixes = " kMGTPE";
 
     /// <summary>The line.</summary>
     /// <param name="size">Bytes in all; 0 while that is not known.</param>
     /// <param name="bytesPerSecond">The rate; 0 when it is not known yet.</param>
     /// <param name="width">How many characters there is room for; the name gives way.</param>
-    public static string Line(string name, long done, long size, double bytesPerSecond, int width)
+    public static string Format(string name, long ackedBytes, long size, double bytesPerSecond, int width)
     {
-        var figures = size == 0 ? $" [{Bar(0)}] waiting" : Figures(done, size, bytesPerSecond);
-        var room = Math.Max(0, width - 1 - figures.Length);
-        var plain = PlainLine.Of(name);
-        return (plain.Length > room ? plain[..room] : plain) + figures;
+        var statistics = size == 0 ? $" [{FormatBar(0)}] waiting" : FormatStatistics(ackedBytes, size, bytesPerSecond);
+        var nameWidth = Math.Max(0, width - 1 - statistics.Length);
+        var sanitized = LineSanitizer.Sanitize(name);
+        return (sanitized.Length > nameWidth ? sanitized[..nameWidth] : sanitized) + statistics;
     }
 
-    private static string Figures(long done, long size, double bytesPerSecond)
+    private static string FormatStatistics(long ackedBytes, long size, double bytesPerSecond)
     {
-        var share = Math.Clamp((double)done / size, 0, 1);
-        var rest = bytesPerSecond > 0 ? TimeText((size - done) / bytesPerSecond) : "--:--";
+        var fraction = Math.Clamp((double)ackedBytes / size, 0, 1);
+        var remainingTime = bytesPerSecond > 0 ? FormatDuration((size - ackedBytes) / bytesPerSecond) : "--:--";
         return string.Create(
             CultureInfo.InvariantCulture,
-            $" [{Bar(share)}] {(int)(share * 100), 3} % {SizeText(done)} of {SizeText(size)} {SizeText((long)bytesPerSecond)}/s {rest}"
+            $" [{FormatBar(fraction)}] {(int)(fraction * 100), 3} % {FormatSize(ackedBytes)} of {FormatSize(size)} {FormatSize((long)bytesPerSecond)}/s {remainingTime}"
         );
     }
 
-    private static string Bar(double share)
+    private static string FormatBar(double fraction)
     {
-        var filled = (int)(share * BarWidth);
+        var filled = (int)(fraction * BarWidth);
         return new string('#', filled) + new string('.', BarWidth - filled);
     }
 
     /// <summary>A number of bytes for people, in powers of 1000.</summary>
-    public static string SizeText(long bytes)
+    public static string FormatSize(long bytes)
     {
         var (value, unit) = ((double)bytes, 0);
-        while (value >= 999.5 && unit < Units.Length - 1)
+        while (value >= 999.5 && unit < UnitPrefixes.Length - 1)
         {
             (value, unit) = (value / 1000, unit + 1);
         }
 
         return unit == 0
             ? string.Create(CultureInfo.InvariantCulture, $"{bytes} B")
-            : string.Create(CultureInfo.InvariantCulture, $"{value:G3} {Units[unit]}B");
+            : string.Create(CultureInfo.InvariantCulture, $"{value:G3} {UnitPrefixes[unit]}B");
     }
 
     /// <summary>A time for people: minutes and seconds, with hours where there are any.</summary>
-    private static string TimeText(double seconds)
+    private static string FormatDuration(double seconds)
     {
         var time = TimeSpan.FromSeconds(Math.Min(Math.Ceiling(seconds), TimeSpan.FromDays(99).TotalSeconds));
         return time.TotalHours >= 1

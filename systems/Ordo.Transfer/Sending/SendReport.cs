@@ -9,43 +9,43 @@ namespace Ordo.Transfer.Sending;
 /// </summary>
 internal sealed class SendReport(SenderConsole console, bool json)
 {
-    private readonly List<(SendItem Item, string Line)> _problems = [];
+    private readonly List<(SendItem Item, string Line)> _errors = [];
     private readonly HashSet<SendItem> _stored = new(ReferenceEqualityComparer.Instance);
 
-    public int Stored => _stored.Count;
+    public int StoredCount => _stored.Count;
 
     /// <summary>Keeps the line about a file that is not sent, until the end.</summary>
-    public void Problem(SendItem item, string line) => _problems.Add((item, line));
+    public void AddError(SendItem item, string line) => _errors.Add((item, line));
 
     /// <summary>Forgets the problems of files that are tried once more.</summary>
-    public void TryAgain() => _problems.Clear();
+    public void ClearErrors() => _errors.Clear();
 
     /// <summary>A file has arrived by the classic protocol, whose lines have told people so.</summary>
-    public void ClassicStored(SendItem item, long size, Instant began)
+    public void ReportClassicStored(SendItem item, long size, Instant startedAt)
     {
         _stored.Add(item);
         if (json)
         {
-            Print(item, item.BareName, size, began, "classic");
+            PrintJsonResult(item, item.ClassicName, size, startedAt, "classic");
         }
     }
 
     /// <summary>Tells of every file of a session of the fast mode that is settled.</summary>
-    public void FastSettled(IReadOnlyList<SendItem> items, SendResults results, Instant began)
+    public void ReportFastResults(IReadOnlyList<SendItem> items, SendResults results, Instant startedAt)
     {
         for (var i = 0; i < items.Count; i++)
         {
-            if (results.ProblemOf(i) is { } problem)
+            if (results.GetError(i) is { } error)
             {
-                Problem(items[i], $"'{items[i].Path}' is not sent: {problem}");
+                AddError(items[i], $"'{items[i].Path}' is not sent: {error}");
             }
-            else if (results.NameOf(i) is { } name)
+            else if (results.GetStoredName(i) is { } name)
             {
-                FastStored(items[i], PathOf(name), results.SizeOf(i), began);
+                ReportFastStored(items[i], NormalizeSeparators(name), results.GetSize(i), startedAt);
             }
-            else if (results.IsOver)
+            else if (results.IsFinished)
             {
-                Problem(items[i], $"the receiver does not say what became of '{items[i].Path}': send it again.");
+                AddError(items[i], $"the receiver does not say what became of '{items[i].Path}': send it again.");
             }
         }
     }
@@ -53,17 +53,17 @@ internal sealed class SendReport(SenderConsole console, bool json)
     /// <summary>
     /// Tells the problems before the error that ends everything; for programs, that is the problem of all other files.
     /// </summary>
-    public void GiveUp(IReadOnlyList<SendItem> items, string reason)
+    public void ReportAborted(IReadOnlyList<SendItem> items, string reason)
     {
-        _problems.ForEach(problem => ErrorLine.Tell(problem.Line));
-        PrintProblems();
-        var told = _problems
-            .Select(problem => problem.Item)
+        _errors.ForEach(error => StandardError.WriteLine(error.Line));
+        PrintJsonErrors();
+        var reported = _errors
+            .Select(error => error.Item)
             .Concat(_stored)
             .ToHashSet(ReferenceEqualityComparer.Instance);
-        foreach (var item in items.Where(item => json && !told.Contains(item)))
+        foreach (var item in items.Where(item => json && !reported.Contains(item)))
         {
-            PrintProblem(item, reason);
+            PrintJsonError(item, reason);
         }
     }
 
@@ -71,46 +71,46 @@ internal sealed class SendReport(SenderConsole console, bool json)
     /// <exception cref="CommandException">
     /// There are problems: the last of them is its line, those before it are told.
     /// </exception>
-    public void End()
+    public void Complete()
     {
-        if (_problems.Count > 0)
+        if (_errors.Count > 0)
         {
-            PrintProblems();
-            _problems.SkipLast(1).ToList().ForEach(problem => ErrorLine.Tell(problem.Line));
-            throw new CommandException(_problems[^1].Line);
+            PrintJsonErrors();
+            _errors.SkipLast(1).ToList().ForEach(error => StandardError.WriteLine(error.Line));
+            throw new CommandException(_errors[^1].Line);
         }
     }
 
-    private void FastStored(SendItem item, string name, long size, Instant began)
+    private void ReportFastStored(SendItem item, string name, long size, Instant startedAt)
     {
         _stored.Add(item);
         if (json)
         {
-            Print(item, name, size, began, "fast");
+            PrintJsonResult(item, name, size, startedAt, "fast");
             return;
         }
 
-        console.Result($"'{item.Path}' is stored as '{name}'.");
-        if (name != PathOf(item.Name))
+        console.WriteLine($"'{item.Path}' is stored as '{name}'.");
+        if (name != NormalizeSeparators(item.Name))
         {
-            ErrorLine.Tell($"'{item.Name}' was there already: '{item.Path}' is stored as '{name}'.");
+            StandardError.WriteLine($"'{item.Name}' was there already: '{item.Path}' is stored as '{name}'.");
         }
     }
 
     /// <summary>A name as a receiver understands it, to whom a backslash, too, stands between folders.</summary>
-    private static string PathOf(string name) => name.Replace('\\', '/');
+    private static string NormalizeSeparators(string name) => name.Replace('\\', '/');
 
-    private void PrintProblems()
+    private void PrintJsonErrors()
     {
         if (json)
         {
-            _problems.ForEach(problem => PrintProblem(problem.Item, problem.Line));
+            _errors.ForEach(error => PrintJsonError(error.Item, error.Line));
         }
     }
 
-    private void PrintProblem(SendItem item, string error) =>
-        console.Result(
-            JsonText.Of(
+    private void PrintJsonError(SendItem item, string error) =>
+        console.WriteLine(
+            JsonText.Serialize(
                 new
                 {
                     file = item.Path,
@@ -120,15 +120,15 @@ internal sealed class SendReport(SenderConsole console, bool json)
             )
         );
 
-    private void Print(SendItem item, string name, long size, Instant began, string mode) =>
-        console.Result(
-            JsonText.Of(
+    private void PrintJsonResult(SendItem item, string name, long size, Instant startedAt, string mode) =>
+        console.WriteLine(
+            JsonText.Serialize(
                 new
                 {
                     file = item.Path,
                     name,
                     size,
-                    seconds = Math.Round((LoopClock.Now - began).TotalSeconds, 3),
+                    seconds = Math.Round((MonotonicClock.Now - startedAt).TotalSeconds, 3),
                     mode,
                 }
             )

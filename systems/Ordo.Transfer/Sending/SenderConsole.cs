@@ -6,54 +6,62 @@ namespace Ordo.Transfer.Sending;
 /// <summary>
 /// Prints the published client's lines and the results on standard output, and progress on a terminal's standard error.
 /// </summary>
-/// <param name="isClassicShown">Whether those lines are printed.</param>
+/// <param name="showClassicOutput">Whether those lines are printed.</param>
 /// <param name="output">Stands for standard output when there is one.</param>
-internal sealed class SenderConsole(bool isClassicShown, TextWriter? output = null) : ISenderLines, IDisposable
+internal sealed class SenderConsole(bool showClassicOutput, TextWriter? output = null) : ISenderReporter, IDisposable
 {
-    private static readonly TimeSpan DrawGap = TimeSpan.FromSeconds(0.1);
+    private static readonly TimeSpan RedrawInterval = TimeSpan.FromSeconds(0.1);
 
     private readonly ProgressLine _progress = new();
     private string? _name;
     private Instant _startedAt;
-    private long _startedWith;
-    private Instant _nextDraw = Instant.Never;
+    private long _initialBytes;
+    private Instant _nextDrawAt = Instant.DistantPast;
     private bool _isDrawn;
 
-    public void Classic(string line)
+    public void WriteClassicLine(string line)
     {
-        if (isClassicShown)
+        if (showClassicOutput)
         {
-            Result(line);
+            WriteLine(line);
         }
     }
 
     /// <summary>Prints a line that is always shown.</summary>
-    public void Result(string line)
+    public void WriteLine(string line)
     {
-        Clear();
-        (output ?? Console.Out).WriteLine(PlainLine.Of(line));
+        ClearProgress();
+        (output ?? Console.Out).WriteLine(LineSanitizer.Sanitize(line));
     }
 
-    public void Progress(string name, long done, long size)
+    public void ReportProgress(string name, long ackedBytes, long size)
     {
-        var now = LoopClock.Now;
+        var now = MonotonicClock.Now;
         if (name != _name)
         {
-            (_name, _startedAt, _startedWith) = (name, now, done);
+            (_name, _startedAt, _initialBytes) = (name, now, ackedBytes);
         }
 
-        if (now < _nextDraw)
+        if (now < _nextDrawAt)
         {
             return;
         }
 
-        _nextDraw = now + DrawGap;
+        _nextDrawAt = now + RedrawInterval;
         _isDrawn = true;
         var seconds = (now - _startedAt).TotalSeconds;
-        _progress.Show(ProgressBar.Line(name, done, size, seconds > 0 ? (done - _startedWith) / seconds : 0, Width()));
+        _progress.Show(
+            ProgressBar.Format(
+                name,
+                ackedBytes,
+                size,
+                seconds > 0 ? (ackedBytes - _initialBytes) / seconds : 0,
+                GetWidth()
+            )
+        );
     }
 
-    public void Clear()
+    public void ClearProgress()
     {
         if (_isDrawn)
         {
@@ -64,11 +72,11 @@ internal sealed class SenderConsole(bool isClassicShown, TextWriter? output = nu
 
     public void Dispose() => _progress.Dispose();
 
-    private static int Width()
+    private static int GetWidth()
     {
-        const int Usual = 80;
+        const int DefaultWidth = 80;
         return Console.IsErrorRedirected || Console.IsOutputRedirected || Console.WindowWidth <= 0
-            ? Usual
+            ? DefaultWidth
             : Console.WindowWidth;
     }
 }

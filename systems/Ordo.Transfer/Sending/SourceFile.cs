@@ -4,21 +4,21 @@ using Ordo.CommandLine;
 namespace Ordo.Transfer.Sending;
 
 /// <summary>A file cannot be read, or not any further: others perhaps can.</summary>
-internal sealed class SourceFileException(string line) : CommandException(line);
+internal sealed class SourceFileException(string message) : CommandException(message);
 
 /// <summary>A file that is sent: as long as it is when it is opened.</summary>
 internal sealed class SourceFile : IDisposable
 {
     private readonly SafeFileHandle _handle;
 
-    private readonly DateTime _modified;
+    private readonly DateTime _modifiedAt;
 
     private SourceFile(string path, SafeFileHandle handle)
     {
         (FullPath, _handle) = (path, handle);
 
         // The time comes first: a change between the two shows later.
-        _modified = File.GetLastWriteTimeUtc(handle);
+        _modifiedAt = File.GetLastWriteTimeUtc(handle);
         Length = RandomAccess.GetLength(handle);
     }
 
@@ -28,7 +28,7 @@ internal sealed class SourceFile : IDisposable
     public long Length { get; }
 
     /// <summary>When it had been changed last when it was opened, in milliseconds since 1970.</summary>
-    public long ModifiedMs => new DateTimeOffset(_modified).ToUnixTimeMilliseconds();
+    public long ModifiedMs => new DateTimeOffset(_modifiedAt).ToUnixTimeMilliseconds();
 
     /// <summary>
     /// Whether its size and time are as when it was opened, so that what was read is the file as it was then.
@@ -41,12 +41,12 @@ internal sealed class SourceFile : IDisposable
             try
             {
                 return RandomAccess.GetLength(_handle) == Length
-                    && File.GetLastWriteTimeUtc(_handle) == _modified
-                    && !HasMore(Length);
+                    && File.GetLastWriteTimeUtc(_handle) == _modifiedAt
+                    && !HasDataAt(Length);
             }
-            catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+            catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
             {
-                throw new SourceFileException($"'{FullPath}' cannot be read any further: {failure.Message}");
+                throw new SourceFileException($"'{FullPath}' cannot be read any further: {exception.Message}");
             }
         }
     }
@@ -71,7 +71,7 @@ internal sealed class SourceFile : IDisposable
                 FileOptions.SequentialScan
             );
             var file = new SourceFile(path, handle);
-            if (file.Length == 0 && file.HasMore(0) && !file.HasGrown)
+            if (file.Length == 0 && file.HasDataAt(0) && !file.HasGrown)
             {
                 throw new SourceFileException(
                     $"the system does not tell the size of '{path}': copy it, and send the copy."
@@ -81,13 +81,14 @@ internal sealed class SourceFile : IDisposable
             handle = null;
             return file;
         }
-        catch (Exception missing) when (missing is FileNotFoundException or DirectoryNotFoundException)
+        catch (Exception exception) when (exception is FileNotFoundException or DirectoryNotFoundException)
         {
             throw new SourceFileException($"there is no file '{path}'.");
         }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or NotSupportedException)
+        catch (Exception exception)
+            when (exception is IOException or UnauthorizedAccessException or NotSupportedException)
         {
-            throw new SourceFileException($"'{path}' cannot be read: {failure.Message}");
+            throw new SourceFileException($"'{path}' cannot be read: {exception.Message}");
         }
         finally
         {
@@ -97,9 +98,9 @@ internal sealed class SourceFile : IDisposable
 
     /// <summary>Reads the bytes at a place.</summary>
     /// <exception cref="SourceFileException">They are not there any more, or cannot be read.</exception>
-    public void Read(long offset, Span<byte> into)
+    public void Read(long offset, Span<byte> destination)
     {
-        if (!TryRead(offset, into))
+        if (!TryRead(offset, destination))
         {
             throw new SourceFileException(
                 $"'{FullPath}' became shorter while it was sent: what the other side has of it is no whole file; send it again."
@@ -110,31 +111,31 @@ internal sealed class SourceFile : IDisposable
     /// <summary>Reads the bytes at a place.</summary>
     /// <returns>False when they are not there any more.</returns>
     /// <exception cref="SourceFileException">They cannot be read.</exception>
-    public bool TryRead(long offset, Span<byte> into)
+    public bool TryRead(long offset, Span<byte> destination)
     {
         try
         {
-            while (!into.IsEmpty)
+            while (!destination.IsEmpty)
             {
-                var read = RandomAccess.Read(_handle, into, offset);
+                var read = RandomAccess.Read(_handle, destination, offset);
                 if (read == 0)
                 {
                     return false;
                 }
 
                 offset += read;
-                into = into[read..];
+                destination = destination[read..];
             }
 
             return true;
         }
-        catch (IOException failure)
+        catch (IOException exception)
         {
-            throw new SourceFileException($"'{FullPath}' cannot be read any further: {failure.Message}");
+            throw new SourceFileException($"'{FullPath}' cannot be read any further: {exception.Message}");
         }
     }
 
     public void Dispose() => _handle.Dispose();
 
-    private bool HasMore(long offset) => TryRead(offset, stackalloc byte[1]);
+    private bool HasDataAt(long offset) => TryRead(offset, stackalloc byte[1]);
 }

@@ -6,21 +6,21 @@ namespace Ordo.Transfer.Storage;
 
 /// <summary>The directory of received files.</summary>
 /// <remarks>
-/// A file grows under a hidden name that ends in <see cref="SafeName.PartialSuffix"/>, and gets its own once it is
+/// A file grows under a hidden name that ends in <see cref="FileNameValidator.PartialSuffix"/>, and gets its own once it is
 /// whole; a name that is taken stays with the file that has it, unless overwriting is asked for. No link is followed
 /// out of the directory. Any thread may call it.
 /// </remarks>
 internal sealed class Inbox
 {
     /// <summary>How many files of one name there may be: with more, something is wrong at the sender.</summary>
-    public const int MaxSameName = 9999;
+    public const int MaxNameSuffix = 9999;
 
     private readonly InboxOptions _options;
 
     private Inbox(InboxOptions options)
     {
         _options = options with { Directory = Path.GetFullPath(options.Directory) };
-        Room = new DiskRoom(_options);
+        DiskSpace = new DiskSpaceTracker(_options);
     }
 
     public string Directory => _options.Directory;
@@ -40,34 +40,36 @@ internal sealed class Inbox
             System.IO.Directory.CreateDirectory(inbox.Directory);
         }
 
-        inbox.RemoveLeftovers(DateTime.UtcNow - InboxOptions.LeftoverAge);
+        inbox.RemoveStalePartialFiles(DateTime.UtcNow - InboxOptions.StalePartialFileAge);
         return inbox;
     }
 
-    public bool TakesHidden => _options.TakesHidden;
+    public bool AllowHidden => _options.AllowHidden;
 
-    public DiskRoom Room { get; }
+    public DiskSpaceTracker DiskSpace { get; }
 
     /// <summary>Sets room aside for a file, until <see cref="Release"/>.</summary>
-    /// <param name="problem">Why there is none, as the end of a sentence for whoever runs the receiver.</param>
-    public bool TryReserve(long size, out string problem) => Room.TryReserve(size, there: 0, out problem, out _);
+    /// <param name="error">Why there is none, as the end of a sentence for whoever runs the receiver.</param>
+    public bool TryReserve(long size, out string error) =>
+        DiskSpace.TryReserve(size, existingBytes: 0, out error, out _);
 
-    public void Release(long size) => Room.Change(size, 0);
+    public void Release(long size) => DiskSpace.AdjustReservation(size, 0);
 
     /// <summary>Where a partial file lies.</summary>
     /// <param name="name">The name that it is to get, or its last component.</param>
     /// <param name="identity">
     /// What tells it from others of that name: letters and digits, the same for the same upload.
     /// </param>
-    public string PartialPath(string name, string identity)
+    public string GetPartialPath(string name, string identity)
     {
-        var end = $".{identity}{SafeName.PartialSuffix}";
-        return Path.Combine(Directory, $".{Cut(name, byte.MaxValue - 1 - end.Length)}{end}");
+        var suffix = $".{identity}{FileNameValidator.PartialSuffix}";
+        return Path.Combine(Directory, $".{TruncateUtf8(name, byte.MaxValue - 1 - suffix.Length)}{suffix}");
     }
 
     /// <summary>Creates a partial file.</summary>
     /// <exception cref="IOException">It cannot be created, or there is one already.</exception>
-    public PartialFile OpenPartial(string name, string identity) => PartialFile.Create(PartialPath(name, identity));
+    public PartialFile CreatePartial(string name, string identity) =>
+        PartialFile.Create(GetPartialPath(name, identity));
 
     /// <summary>Opens the partial file of an upload that may go on, or creates it.</summary>
     /// <returns>
@@ -75,15 +77,15 @@ internal sealed class Inbox
     /// </returns>
     public PartialFile? TryResumePartial(string name, string identity)
     {
-        var path = PartialPath(name, identity);
+        var path = GetPartialPath(name, identity);
         try
         {
-            var there = new FileInfo(path);
-            return there.LinkTarget is not null ? null
-                : there.Exists ? PartialFile.Open(path)
+            var info = new FileInfo(path);
+            return info.LinkTarget is not null ? null
+                : info.Exists ? PartialFile.Open(path)
                 : PartialFile.Create(path);
         }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
             return null;
         }
@@ -94,7 +96,7 @@ internal sealed class Inbox
     /// <exception cref="IOException">
     /// One cannot be created, or a file, a link or another file system stands in its place.
     /// </exception>
-    public void Prepare(params ReadOnlySpan<string> components)
+    public void CreateParentDirectories(params ReadOnlySpan<string> components)
     {
         var folder = Directory;
         foreach (var component in components[..^1])
@@ -107,9 +109,9 @@ internal sealed class Inbox
             }
         }
 
-        if (components.Length > 1 && FileStatus.Of(folder)?.Device != FileStatus.Of(Directory)?.Device)
+        if (components.Length > 1 && FileStatus.FromPath(folder)?.Device != FileStatus.FromPath(Directory)?.Device)
         {
-            throw FileMoves.OnOtherFileSystem(folder);
+            throw AtomicRename.CreateCrossDeviceException(folder);
         }
     }
 
@@ -127,42 +129,43 @@ internal sealed class Inbox
         }
 
         // It is closed only then: who opens a file that nobody has takes it for his own.
-        Prepare(components);
-        var final = Place(partial, Path.Combine(Directory, Path.Combine(components)));
+        CreateParentDirectories(components);
+        var finalPath = MoveToFinalPath(partial, Path.Combine(Directory, Path.Combine(components)));
         partial.Dispose();
         if (_options.Fsync)
         {
             FlushFolders(components[..^1]);
         }
 
-        return Path.GetRelativePath(Directory, final);
+        return Path.GetRelativePath(Directory, finalPath);
     }
 
-    private string Place(PartialFile from, string wanted)
+    private string MoveToFinalPath(PartialFile partial, string requestedPath)
     {
-        if (IsReplaced(wanted) && from.MayReplace)
+        if (ShouldOverwrite(requestedPath) && partial.CanOverwrite)
         {
-            FileMoves.Replace(from.FullPath, wanted);
-            return wanted;
+            AtomicRename.Replace(partial.FullPath, requestedPath);
+            return requestedPath;
         }
 
-        for (var number = 0; number <= MaxSameName; number++)
+        for (var number = 0; number <= MaxNameSuffix; number++)
         {
-            var to = Numbered(wanted, number);
-            if (FileMoves.TryMove(from.FullPath, to))
+            var to = AppendNumberSuffix(requestedPath, number);
+            if (AtomicRename.TryMove(partial.FullPath, to))
             {
                 return to;
             }
         }
 
-        throw new IOException($"There are {MaxSameName} files named '{Path.GetFileName(wanted)}' already.");
+        throw new IOException($"There are {MaxNameSuffix} files named '{Path.GetFileName(requestedPath)}' already.");
     }
 
     /// <summary>Whether a file takes the place of what bears its name: never that of a directory.</summary>
-    private bool IsReplaced(string wanted) => _options.Overwrite && !System.IO.Directory.Exists(wanted);
+    private bool ShouldOverwrite(string requestedPath) =>
+        _options.Overwrite && !System.IO.Directory.Exists(requestedPath);
 
-    private static string Numbered(string wanted, int number) =>
-        number == 0 ? wanted : string.Create(CultureInfo.InvariantCulture, $"{wanted}.{number}");
+    private static string AppendNumberSuffix(string requestedPath, int number) =>
+        number == 0 ? requestedPath : string.Create(CultureInfo.InvariantCulture, $"{requestedPath}.{number}");
 
     /// <summary>
     /// Brings the new names to the disk, from the directory down: a folder lost in a power cut takes its files along.
@@ -180,11 +183,11 @@ internal sealed class Inbox
 
     /// <summary>Removes the unfinished files to which nobody has written for a while.</summary>
     /// <exception cref="IOException">The directory is not there any more.</exception>
-    public void RemoveLeftovers(DateTime before)
+    public void RemoveStalePartialFiles(DateTime cutoff)
     {
-        foreach (var path in System.IO.Directory.EnumerateFiles(Directory, $".*{SafeName.PartialSuffix}"))
+        foreach (var path in System.IO.Directory.EnumerateFiles(Directory, $".*{FileNameValidator.PartialSuffix}"))
         {
-            if (File.GetLastWriteTimeUtc(path) < before)
+            if (File.GetLastWriteTimeUtc(path) < cutoff)
             {
                 TryDelete(path);
             }
@@ -201,17 +204,17 @@ internal sealed class Inbox
                 return;
             }
 
-            using var left = PartialFile.Open(path);
-            left.Delete();
+            using var stale = PartialFile.Open(path);
+            stale.Delete();
         }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
             // Somebody goes on with it just now; or it is another user's, who removes it with a receiver of his own.
         }
     }
 
     /// <summary>The beginning of a name that has at most so many bytes, cut between two letters.</summary>
-    private static string Cut(string name, int maxBytes)
+    private static string TruncateUtf8(string name, int maxBytes)
     {
         var (bytes, length) = (0, 0);
         foreach (var rune in name.EnumerateRunes())

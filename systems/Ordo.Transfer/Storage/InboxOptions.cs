@@ -7,20 +7,20 @@ namespace Ordo.Transfer.Storage;
 internal sealed record InboxOptions(string Directory)
 {
     /// <summary>What remains free on the disk: whoever fills a disk to its end stops more than himself.</summary>
-    public const long DefaultReserve = 64L << 20;
+    public const long DefaultMinFreeSpace = 64L << 20;
 
     /// <summary>
     /// How long nobody may have written to an unfinished file before it counts as left behind by a crash.
     /// </summary>
-    public static readonly TimeSpan LeftoverAge = TimeSpan.FromHours(24);
+    public static readonly TimeSpan StalePartialFileAge = TimeSpan.FromHours(24);
 
     /// <summary>The largest file that is taken, in bytes.</summary>
-    public long MaxSize { get; init; } = long.MaxValue;
+    public long MaxFileSize { get; init; } = long.MaxValue;
 
     /// <summary>How many bytes of the disk stay free.</summary>
-    public long Reserve { get; init; } = DefaultReserve;
+    public long MinFreeSpace { get; init; } = DefaultMinFreeSpace;
 
-    public bool TakesHidden { get; init; }
+    public bool AllowHidden { get; init; }
 
     /// <summary>Whether a file takes the place of one that bears its name.</summary>
     public bool Overwrite { get; init; }

@@ -15,7 +15,7 @@ internal sealed class PartialFile : IDisposable
     public string FullPath { get; }
 
     /// <summary>Whether it may take the place of another, where that is asked for.</summary>
-    public bool MayReplace { get; set; } = true;
+    public bool CanOverwrite { get; set; } = true;
 
     /// <summary>Its length in bytes.</summary>
     public long Length => RandomAccess.GetLength(_handle);
@@ -34,7 +34,7 @@ internal sealed class PartialFile : IDisposable
     public static PartialFile Open(string path)
     {
         var handle = File.OpenHandle(path, FileMode.Open, FileAccess.ReadWrite, FileShare.None);
-        if (FileStatus.IsAt(path, handle))
+        if (FileStatus.IsSameFile(path, handle))
         {
             return new PartialFile(path, handle);
         }
@@ -54,9 +54,9 @@ internal sealed class PartialFile : IDisposable
         {
             RandomAccess.Write(_handle, bytes, offset);
         }
-        catch (ArgumentException tooLarge)
+        catch (ArgumentException exception)
         {
-            throw TooLarge(offset, tooLarge);
+            throw CreateTooLargeException(offset, exception);
         }
     }
 
@@ -68,9 +68,9 @@ internal sealed class PartialFile : IDisposable
         {
             RandomAccess.SetLength(_handle, length);
         }
-        catch (ArgumentException tooLarge)
+        catch (ArgumentException exception)
         {
-            throw TooLarge(length, tooLarge);
+            throw CreateTooLargeException(length, exception);
         }
     }
 
@@ -90,6 +90,6 @@ internal sealed class PartialFile : IDisposable
     /// <summary>
     /// The framework takes EFBIG for its caller's mistake (ArgumentOutOfRangeException); here it is the disk's limit.
     /// </summary>
-    private static IOException TooLarge(long size, ArgumentException reason) =>
-        new($"no file may have more than {size} bytes there", reason);
+    private static IOException CreateTooLargeException(long size, ArgumentException innerException) =>
+        new($"no file may have more than {size} bytes there", innerException);
 }

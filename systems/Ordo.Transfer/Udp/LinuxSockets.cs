@@ -9,13 +9,13 @@ namespace Ordo.Transfer.Udp;
 internal static unsafe partial class LinuxSockets
 {
     /// <summary>AF_INET.</summary>
-    public const ushort Inet = 2;
+    public const ushort AfInet = 2;
 
     /// <summary>AF_INET6.</summary>
-    public const ushort Inet6 = 10;
+    public const ushort AfInet6 = 10;
 
     /// <summary>SOL_UDP.</summary>
-    public const int LevelUdp = 17;
+    public const int SolUdp = 17;
 
     /// <summary>
     /// UDP_SEGMENT: a message is cut into datagrams of the given size by the system, or by the network card.
@@ -26,13 +26,13 @@ internal static unsafe partial class LinuxSockets
     public const int UdpGro = 104;
 
     /// <summary>IPPROTO_IPV6.</summary>
-    public const int LevelIpv6 = 41;
+    public const int IpProtoIpv6 = 41;
 
     /// <summary>IPV6_MTU_DISCOVER.</summary>
     public const int Ipv6MtuDiscover = 23;
 
     /// <summary>IPV6_PMTUDISC_DO: what is too large is an error, and never cut.</summary>
-    public const int DiscoverMtu = 2;
+    public const int Ipv6PmtuDiscDo = 2;
 
     /// <summary>POLLIN.</summary>
     public const short PollIn = 1;
@@ -41,42 +41,48 @@ internal static unsafe partial class LinuxSockets
     public const short PollOut = 4;
 
     /// <summary>EINTR.</summary>
-    public const int Interrupted = 4;
+    public const int InterruptedErrno = 4;
 
     /// <summary>EIO: the card cannot cut messages.</summary>
-    public const int InputOutput = 5;
+    public const int IoErrno = 5;
 
     /// <summary>EAGAIN.</summary>
-    public const int Again = 11;
+    public const int WouldBlockErrno = 11;
 
     /// <summary>EINVAL: the system does not know the cutting of messages.</summary>
-    public const int Invalid = 22;
+    public const int InvalidArgumentErrno = 22;
 
     /// <summary>MSG_DONTWAIT.</summary>
-    public const int DontWait = 0x40;
+    public const int MsgDontWait = 0x40;
 
     /// <summary>EFD_CLOEXEC and EFD_NONBLOCK.</summary>
-    public const int EventFlags = 0x80000 | 0x800;
+    public const int EventFdFlags = 0x80000 | 0x800;
 
     /// <summary>Sends messages.</summary>
     /// <returns>How many, at least one; -1 when the first one failed.</returns>
     [LibraryImport("libc", EntryPoint = "sendmmsg", SetLastError = true)]
-    public static partial int Send(int socket, Message* messages, uint count, int flags);
+    public static partial int SendMessages(int socket, MessageHeader* messages, uint count, int flags);
 
     /// <summary>Receives messages.</summary>
     /// <returns>How many, or -1.</returns>
     [LibraryImport("libc", EntryPoint = "recvmmsg", SetLastError = true)]
-    public static partial int Receive(int socket, Message* messages, uint count, int flags, TimeSpec* timeout);
+    public static partial int ReceiveMessages(
+        int socket,
+        MessageHeader* messages,
+        uint count,
+        int flags,
+        TimeSpec* timeout
+    );
 
     [LibraryImport("libc", EntryPoint = "ppoll", SetLastError = true)]
-    public static partial int Poll(PollEntry* entries, nuint count, TimeSpec* timeout, void* signals);
+    public static partial int Poll(PollFd* entries, nuint count, TimeSpec* timeout, void* signals);
 
     [LibraryImport("libc", EntryPoint = "setsockopt", SetLastError = true)]
-    public static partial int SetOption(int socket, int level, int name, int* value, uint size);
+    public static partial int SetSocketOption(int socket, int level, int name, int* value, uint size);
 
     /// <summary>Makes a counter that can be waited for.</summary>
     [LibraryImport("libc", EntryPoint = "eventfd", SetLastError = true)]
-    public static partial SafeFileHandle CreateEvent(uint value, int flags);
+    public static partial SafeFileHandle CreateEventFd(uint value, int flags);
 
     /// <summary>Adds to such a counter.</summary>
     [LibraryImport("libc", EntryPoint = "write", SetLastError = true)]
@@ -88,11 +94,11 @@ internal static unsafe partial class LinuxSockets
 
     /// <summary>struct pollfd.</summary>
     [StructLayout(LayoutKind.Sequential)]
-    public struct PollEntry
+    public struct PollFd
     {
         public int Descriptor;
         public short Events;
-        public short Returned;
+        public short ReturnedEvents;
     }
 
     /// <summary>struct timespec.</summary>
@@ -105,31 +111,31 @@ internal static unsafe partial class LinuxSockets
 
     /// <summary>struct iovec.</summary>
     [StructLayout(LayoutKind.Sequential)]
-    public struct Part
+    public struct IoVector
     {
-        public byte* Start;
+        public byte* Base;
         public nuint Size;
     }
 
     /// <summary>struct mmsghdr, with the struct msghdr in it.</summary>
     [StructLayout(LayoutKind.Sequential)]
-    public struct Message
+    public struct MessageHeader
     {
-        public byte* Name;
-        public uint NameSize;
-        public Part* Parts;
-        public nuint PartCount;
+        public byte* Address;
+        public uint AddressSize;
+        public IoVector* IoVectors;
+        public nuint IoVectorCount;
         public byte* Control;
         public nuint ControlSize;
         public int Flags;
-        private readonly uint _endOfHeader;
+        private readonly uint _headerPadding;
         public uint Size;
-        private readonly uint _endOfMessage;
+        private readonly uint _messagePadding;
     }
 
     /// <summary>struct cmsghdr with one number behind it.</summary>
     [StructLayout(LayoutKind.Sequential)]
-    public struct ControlNumber
+    public struct ControlMessage
     {
         public nuint Size;
         public int Level;
@@ -138,6 +144,6 @@ internal static unsafe partial class LinuxSockets
         private readonly int _padding;
 
         /// <summary>CMSG_LEN for a number of 2 bytes, as UDP_SEGMENT has it.</summary>
-        public static nuint SizeOfShort => (nuint)(sizeof(nuint) + (2 * sizeof(int)) + sizeof(ushort));
+        public static nuint UInt16MessageLength => (nuint)(sizeof(nuint) + (2 * sizeof(int)) + sizeof(ushort));
     }
 }

@@ -23,151 +23,159 @@ internal sealed unsafe class LinuxUdpPort : UdpPort
     private const int MaxDatagrams = MaxMessages * MaxSegments;
 
     /// <summary>Room for what one message holds.</summary>
-    private const int MessageRoom = 1 << 16;
+    private const int MessageBufferSize = 1 << 16;
 
     /// <summary>struct sockaddr_in6, and rounded up.</summary>
-    private const int NameRoom = 32;
+    private const int AddressBufferSize = 32;
 
     /// <summary>How long to wait for room in the system's send buffer, before what is left counts as lost.</summary>
     private const int SendWaitMicroseconds = 20_000;
 
     private readonly int _socket;
-    private readonly SafeFileHandle _event;
+    private readonly SafeFileHandle _eventFd;
     private readonly ushort _family;
-    private readonly Batch _sending = new();
-    private readonly Batch _receiving = new();
-    private readonly (int Start, int Size, Peer To)[] _taken = new (int, int, Peer)[MaxDatagrams];
+    private readonly MessageBatch _sendBatch = new();
+    private readonly MessageBatch _receiveBatch = new();
+    private readonly (int Start, int Size, Peer To)[] _queued = new (int, int, Peer)[MaxDatagrams];
     private readonly (int Start, int Size, int Message)[] _received = new (int, int, int)[MaxDatagrams];
     private bool _canSegment = true;
-    private int _takenCount;
-    private int _takenSize;
+    private int _queuedCount;
+    private int _queuedBytes;
 
     public LinuxUdpPort(Socket socket)
         : base(socket)
     {
         _socket = (int)socket.Handle;
-        _family = Local.AddressFamily == AddressFamily.InterNetwork ? Inet : Inet6;
-        _event = CreateEvent(0, EventFlags);
-        if (_event.IsInvalid)
+        _family = LocalEndPoint.AddressFamily == AddressFamily.InterNetwork ? AfInet : AfInet6;
+        _eventFd = CreateEventFd(0, EventFdFlags);
+        if (_eventFd.IsInvalid)
         {
             throw new SocketException(Marshal.GetLastPInvokeError());
         }
 
         // A system that does not know it gives the datagrams one by one.
-        var on = 1;
-        _ = SetOption(_socket, LevelUdp, UdpGro, &on, sizeof(int));
+        var enabled = 1;
+        _ = SetSocketOption(_socket, SolUdp, UdpGro, &enabled, sizeof(int));
     }
 
-    public override void ForbidFragments()
+    public override void DisableFragmentation()
     {
-        base.ForbidFragments();
-        if (_family == Inet6)
+        base.DisableFragmentation();
+        if (_family == AfInet6)
         {
-            var discover = DiscoverMtu;
-            _ = SetOption(_socket, LevelIpv6, Ipv6MtuDiscover, &discover, sizeof(int));
+            var discover = Ipv6PmtuDiscDo;
+            _ = SetSocketOption(_socket, IpProtoIpv6, Ipv6MtuDiscover, &discover, sizeof(int));
         }
     }
 
     public override void Wait(long microseconds)
     {
-        var entries = stackalloc PollEntry[2];
-        entries[0] = new PollEntry { Descriptor = _socket, Events = PollIn };
-        entries[1] = new PollEntry { Descriptor = (int)_event.DangerousGetHandle(), Events = PollIn };
-        if (Poll(entries, 2, microseconds) > 0 && entries[1].Returned != 0)
+        var entries = stackalloc PollFd[2];
+        entries[0] = new PollFd { Descriptor = _socket, Events = PollIn };
+        entries[1] = new PollFd { Descriptor = (int)_eventFd.DangerousGetHandle(), Events = PollIn };
+        if (Poll(entries, 2, microseconds) > 0 && entries[1].ReturnedEvents != 0)
         {
             ulong count;
-            _ = Read(_event, &count, sizeof(ulong));
+            _ = Read(_eventFd, &count, sizeof(ulong));
         }
     }
 
     public override void Wake()
     {
-        var one = 1UL;
-        _ = Write(_event, &one, sizeof(ulong));
+        var increment = 1UL;
+        _ = Write(_eventFd, &increment, sizeof(ulong));
     }
 
     public override int Receive()
     {
         for (var i = 0; i < MaxMessages; i++)
         {
-            var header = _receiving.Prepare(i, i * MessageRoom, MessageRoom);
-            header->NameSize = NameRoom;
-            header->ControlSize = (nuint)sizeof(ControlNumber);
+            var header = _receiveBatch.PrepareHeader(i, i * MessageBufferSize, MessageBufferSize);
+            header->AddressSize = AddressBufferSize;
+            header->ControlSize = (nuint)sizeof(ControlMessage);
         }
 
-        var count = LinuxSockets.Receive(_socket, _receiving.Messages, MaxMessages, DontWait, null);
+        var count = LinuxSockets.ReceiveMessages(_socket, _receiveBatch.Messages, MaxMessages, MsgDontWait, null);
         var datagrams = 0;
         for (var i = 0; i < count; i++)
         {
-            datagrams = Cut(i, datagrams);
+            datagrams = SplitMessage(i, datagrams);
         }
 
         return datagrams;
     }
 
-    public override ReadOnlySpan<byte> Received(int index, out Peer from)
+    public override ReadOnlySpan<byte> GetReceivedDatagram(int index, out Peer from)
     {
         var (start, size, message) = _received[index];
-        from = NameOf(new ReadOnlySpan<byte>(_receiving.Name(message), NameRoom));
-        return new ReadOnlySpan<byte>(_receiving.Bytes + start, size);
+        from = ReadSocketAddress(new ReadOnlySpan<byte>(_receiveBatch.GetAddress(message), AddressBufferSize));
+        return new ReadOnlySpan<byte>(_receiveBatch.Bytes + start, size);
     }
 
-    public override Span<byte> Take(int size, Peer to)
+    public override Span<byte> GetSendBuffer(int size, Peer to)
     {
-        Debug.Assert(size is > 0 and <= MaxDatagram, "UDP has no larger datagrams.");
-        if (_takenCount == MaxDatagrams || _takenSize + size > MaxMessages * MessageRoom)
+        Debug.Assert(size is > 0 and <= MaxDatagramSize, "UDP has no larger datagrams.");
+        if (_queuedCount == MaxDatagrams || _queuedBytes + size > MaxMessages * MessageBufferSize)
         {
             Flush();
         }
 
-        var start = _takenSize;
-        _taken[_takenCount++] = (start, size, to);
-        _takenSize += size;
-        return new Span<byte>(_sending.Bytes + start, size);
+        var start = _queuedBytes;
+        _queued[_queuedCount++] = (start, size, to);
+        _queuedBytes += size;
+        return new Span<byte>(_sendBatch.Bytes + start, size);
     }
 
     public override void Flush()
     {
-        var done = 0;
-        while (done < _takenCount)
+        var next = 0;
+        while (next < _queuedCount)
         {
-            done = FlushBatch(done);
+            next = FlushBatch(next);
         }
 
-        (_takenCount, _takenSize) = (0, 0);
+        (_queuedCount, _queuedBytes) = (0, 0);
     }
 
     protected override void Dispose(bool disposing)
     {
         base.Dispose(disposing);
-        _event.Dispose();
-        _sending.Free();
-        _receiving.Free();
+        _eventFd.Dispose();
+        _sendBatch.Free();
+        _receiveBatch.Free();
     }
 
-    private static int Poll(PollEntry* entries, nuint count, long microseconds)
+    private static int Poll(PollFd* entries, nuint count, long microseconds)
     {
-        var limit = new TimeSpec { Seconds = microseconds / 1_000_000, Nanoseconds = microseconds % 1_000_000 * 1000 };
-        return LinuxSockets.Poll(entries, count, microseconds < 0 ? null : &limit, null);
+        var timeout = new TimeSpec
+        {
+            Seconds = microseconds / 1_000_000,
+            Nanoseconds = microseconds % 1_000_000 * 1000,
+        };
+        return LinuxSockets.Poll(entries, count, microseconds < 0 ? null : &timeout, null);
     }
 
     /// <summary>Takes the datagrams of a message apart.</summary>
     /// <param name="count">How many datagrams there are before it.</param>
     /// <returns>How many there are now.</returns>
-    private int Cut(int message, int count)
+    private int SplitMessage(int message, int count)
     {
-        var header = _receiving.Messages + message;
-        var control = _receiving.Control(message);
+        var header = _receiveBatch.Messages + message;
+        var control = _receiveBatch.GetControlMessage(message);
         var size = (int)header->Size;
-        var isRun =
-            header->ControlSize >= (nuint)(sizeof(ControlNumber) - sizeof(int))
-            && control->Level == LevelUdp
+        var isCoalesced =
+            header->ControlSize >= (nuint)(sizeof(ControlMessage) - sizeof(int))
+            && control->Level == SolUdp
             && control->Type == UdpGro
             && control->Value > 0;
-        var step = isRun ? control->Value : Math.Max(size, 1);
-        for (var at = 0; at < size && count < MaxDatagrams; at += step)
+        var segmentSize = isCoalesced ? control->Value : Math.Max(size, 1);
+        for (var offset = 0; offset < size && count < MaxDatagrams; offset += segmentSize)
         {
-            _received[count++] = ((message * MessageRoom) + at, Math.Min(step, size - at), message);
+            _received[count++] = (
+                (message * MessageBufferSize) + offset,
+                Math.Min(segmentSize, size - offset),
+                message
+            );
         }
 
         return count;
@@ -179,26 +187,26 @@ internal sealed unsafe class LinuxUdpPort : UdpPort
     {
         Span<int> ends = stackalloc int[MaxMessages];
         var messages = 0;
-        for (var next = first; next < _takenCount && messages < MaxMessages; messages++)
+        for (var next = first; next < _queuedCount && messages < MaxMessages; messages++)
         {
-            ends[messages] = next = Gather(messages, next);
+            ends[messages] = next = CoalesceDatagrams(messages, next);
         }
 
-        var sent = LinuxSockets.Send(_socket, _sending.Messages, (uint)messages, DontWait);
-        return sent > 0 ? ends[sent - 1] : AfterFailure(Marshal.GetLastPInvokeError(), first, ends[0]);
+        var sent = LinuxSockets.SendMessages(_socket, _sendBatch.Messages, (uint)messages, MsgDontWait);
+        return sent > 0 ? ends[sent - 1] : HandleSendError(Marshal.GetLastPInvokeError(), first, ends[0]);
     }
 
     /// <summary>What to go on with when the first message of a batch could not be sent.</summary>
-    private int AfterFailure(int error, int first, int end)
+    private int HandleSendError(int error, int first, int end)
     {
         switch (error)
         {
-            case Interrupted:
+            case InterruptedErrno:
                 return first;
-            case Again:
-                var entry = new PollEntry { Descriptor = _socket, Events = PollOut };
-                return Poll(&entry, 1, SendWaitMicroseconds) > 0 ? first : _takenCount;
-            case InputOutput or Invalid when end - first > 1:
+            case WouldBlockErrno:
+                var entry = new PollFd { Descriptor = _socket, Events = PollOut };
+                return Poll(&entry, 1, SendWaitMicroseconds) > 0 ? first : _queuedCount;
+            case IoErrno or InvalidArgumentErrno when end - first > 1:
                 _canSegment = false;
                 return first;
             default:
@@ -211,104 +219,119 @@ internal sealed unsafe class LinuxUdpPort : UdpPort
     /// Makes a message of the run of datagrams that go to one peer and have one size; the last one may be shorter.
     /// </summary>
     /// <returns>The first datagram behind the run.</returns>
-    private int Gather(int message, int first)
+    private int CoalesceDatagrams(int message, int first)
     {
-        var (start, step, to) = _taken[first];
-        var (end, size) = (first + 1, step);
-        var limit = _canSegment ? Math.Min(_takenCount, first + MaxSegments) : end;
+        var (start, segmentSize, to) = _queued[first];
+        var (end, size) = (first + 1, segmentSize);
+        var limit = _canSegment ? Math.Min(_queuedCount, first + MaxSegments) : end;
         while (
-            end < limit && _taken[end].To == to && _taken[end].Size <= step && size + _taken[end].Size <= MaxDatagram
+            end < limit
+            && _queued[end].To == to
+            && _queued[end].Size <= segmentSize
+            && size + _queued[end].Size <= MaxDatagramSize
         )
         {
-            size += _taken[end].Size;
-            if (_taken[end++].Size < step)
+            size += _queued[end].Size;
+            if (_queued[end++].Size < segmentSize)
             {
                 break;
             }
         }
 
-        var header = _sending.Prepare(message, start, size);
-        header->NameSize = WriteName(to, new Span<byte>(_sending.Name(message), NameRoom));
+        var header = _sendBatch.PrepareHeader(message, start, size);
+        header->AddressSize = WriteSocketAddress(to, new Span<byte>(_sendBatch.GetAddress(message), AddressBufferSize));
         header->ControlSize = 0;
         if (end - first > 1)
         {
-            *_sending.Control(message) = new ControlNumber
+            *_sendBatch.GetControlMessage(message) = new ControlMessage
             {
-                Size = ControlNumber.SizeOfShort,
-                Level = LevelUdp,
+                Size = ControlMessage.UInt16MessageLength,
+                Level = SolUdp,
                 Type = UdpSegment,
-                Value = step,
+                Value = segmentSize,
             };
-            header->ControlSize = (nuint)sizeof(ControlNumber);
+            header->ControlSize = (nuint)sizeof(ControlMessage);
         }
 
         return end;
     }
 
-    private uint WriteName(Peer to, Span<byte> name)
+    private uint WriteSocketAddress(Peer to, Span<byte> address)
     {
-        name.Clear();
-        BinaryPrimitives.WriteUInt16LittleEndian(name, _family);
-        BinaryPrimitives.WriteUInt16BigEndian(name[2..], to.Port);
-        if (_family == Inet)
+        address.Clear();
+        BinaryPrimitives.WriteUInt16LittleEndian(address, _family);
+        BinaryPrimitives.WriteUInt16BigEndian(address[2..], to.Port);
+        if (_family == AfInet)
         {
-            BinaryPrimitives.WriteUInt32BigEndian(name[4..], (uint)to.Address);
+            BinaryPrimitives.WriteUInt32BigEndian(address[4..], (uint)to.Address);
             return 16;
         }
 
-        BinaryPrimitives.WriteUInt128BigEndian(name[8..], to.Address);
-        MemoryMarshal.Write(name[24..], to.Scope);
+        BinaryPrimitives.WriteUInt128BigEndian(address[8..], to.Address);
+        MemoryMarshal.Write(address[24..], to.ScopeId);
         return 28;
     }
 
-    private Peer NameOf(ReadOnlySpan<byte> name)
+    private Peer ReadSocketAddress(ReadOnlySpan<byte> address)
     {
-        var port = BinaryPrimitives.ReadUInt16BigEndian(name[2..]);
-        return _family == Inet
-            ? PeerAddress.Mapped(BinaryPrimitives.ReadUInt32BigEndian(name[4..]), port)
-            : new Peer(BinaryPrimitives.ReadUInt128BigEndian(name[8..]), port, MemoryMarshal.Read<uint>(name[24..]));
+        var port = BinaryPrimitives.ReadUInt16BigEndian(address[2..]);
+        return _family == AfInet
+            ? PeerAddress.FromIPv4(BinaryPrimitives.ReadUInt32BigEndian(address[4..]), port)
+            : new Peer(
+                BinaryPrimitives.ReadUInt128BigEndian(address[8..]),
+                port,
+                MemoryMarshal.Read<uint>(address[24..])
+            );
     }
 
     /// <summary>
     /// The memory of one call. It lies outside the managed heap, since the headers hold its addresses.
     /// </summary>
-    private sealed class Batch
+    private sealed class MessageBatch
     {
         private readonly byte* _memory = (byte*)
             NativeMemory.AllocZeroed(
-                (nuint)((sizeof(Message) + sizeof(Part) + sizeof(ControlNumber) + NameRoom + MessageRoom) * MaxMessages)
+                (nuint)(
+                    (
+                        sizeof(MessageHeader)
+                        + sizeof(IoVector)
+                        + sizeof(ControlMessage)
+                        + AddressBufferSize
+                        + MessageBufferSize
+                    ) * MaxMessages
+                )
             );
-        private readonly Part* _parts;
-        private readonly ControlNumber* _controls;
-        private readonly byte* _names;
+        private readonly IoVector* _ioVectors;
+        private readonly ControlMessage* _controls;
+        private readonly byte* _addresses;
 
-        public Batch()
+        public MessageBatch()
         {
-            _parts = (Part*)(Messages + MaxMessages);
-            _controls = (ControlNumber*)(_parts + MaxMessages);
-            _names = (byte*)(_controls + MaxMessages);
-            Bytes = _names + (NameRoom * MaxMessages);
+            _ioVectors = (IoVector*)(Messages + MaxMessages);
+            _controls = (ControlMessage*)(_ioVectors + MaxMessages);
+            _addresses = (byte*)(_controls + MaxMessages);
+            Bytes = _addresses + (AddressBufferSize * MaxMessages);
         }
 
-        public Message* Messages => (Message*)_memory;
+        public MessageHeader* Messages => (MessageHeader*)_memory;
 
         /// <summary>The bytes of all messages.</summary>
         public byte* Bytes { get; }
 
-        public ControlNumber* Control(int index) => _controls + index;
+        public ControlMessage* GetControlMessage(int index) => _controls + index;
 
-        public byte* Name(int index) => _names + (index * NameRoom);
+        public byte* GetAddress(int index) => _addresses + (index * AddressBufferSize);
 
         /// <summary>Points a header to its bytes.</summary>
-        public Message* Prepare(int index, int start, int size)
+        public MessageHeader* PrepareHeader(int index, int start, int size)
         {
-            _parts[index] = new Part { Start = Bytes + start, Size = (nuint)size };
-            Messages[index] = new Message
+            _ioVectors[index] = new IoVector { Base = Bytes + start, Size = (nuint)size };
+            Messages[index] = new MessageHeader
             {
-                Name = Name(index),
-                Parts = _parts + index,
-                PartCount = 1,
-                Control = (byte*)Control(index),
+                Address = GetAddress(index),
+                IoVectors = _ioVectors + index,
+                IoVectorCount = 1,
+                Control = (byte*)GetControlMessage(index),
             };
             return Messages + index;
         }

@@ -9,48 +9,48 @@ namespace Ordo.Transfer.Udp;
 /// </summary>
 internal sealed class PortableUdpPort : UdpPort
 {
-    private readonly byte[] _received = GC.AllocateUninitializedArray<byte>(MaxDatagram);
-    private readonly byte[] _taken = GC.AllocateUninitializedArray<byte>(MaxDatagram);
+    private readonly byte[] _receiveBuffer = GC.AllocateUninitializedArray<byte>(MaxDatagramSize);
+    private readonly byte[] _sendBuffer = GC.AllocateUninitializedArray<byte>(MaxDatagramSize);
     private readonly SocketAddress _from;
-    private readonly Socket _waker;
+    private readonly Socket _wakeSocket;
     private int _receivedSize;
-    private int _takenSize;
+    private int _queuedBytes;
     private Peer _to;
 
     public PortableUdpPort(Socket socket)
         : base(socket)
     {
-        _from = new SocketAddress(Local.AddressFamily);
-        _waker = Bind(new IPEndPoint(IPAddress.Loopback, 0));
-        _waker.Connect(_waker.LocalEndPoint!);
+        _from = new SocketAddress(LocalEndPoint.AddressFamily);
+        _wakeSocket = Bind(new IPEndPoint(IPAddress.Loopback, 0));
+        _wakeSocket.Connect(_wakeSocket.LocalEndPoint!);
     }
 
     public override void Wait(long microseconds)
     {
-        var readable = new List<Socket> { Socket, _waker };
+        var readable = new List<Socket> { Socket, _wakeSocket };
         Socket.Select(
             readable,
             checkWrite: null,
             checkError: null,
             microseconds < 0 ? -1 : (int)Math.Min(microseconds, int.MaxValue)
         );
-        if (readable.Contains(_waker))
+        if (readable.Contains(_wakeSocket))
         {
-            _waker.Receive(stackalloc byte[1], SocketFlags.None, out _);
+            _wakeSocket.Receive(stackalloc byte[1], SocketFlags.None, out _);
         }
     }
 
-    public override void Wake() => _waker.Send([0], SocketFlags.None, out _);
+    public override void Wake() => _wakeSocket.Send([0], SocketFlags.None, out _);
 
     public override int Receive()
     {
         try
         {
-            _receivedSize = Socket.ReceiveFrom(_received, SocketFlags.None, _from);
+            _receivedSize = Socket.ReceiveFrom(_receiveBuffer, SocketFlags.None, _from);
             return 1;
         }
-        catch (SocketException nothing)
-            when (nothing.SocketErrorCode
+        catch (SocketException exception)
+            when (exception.SocketErrorCode
                     is SocketError.WouldBlock
                         or SocketError.ConnectionReset
                         or SocketError.MessageSize
@@ -60,41 +60,45 @@ internal sealed class PortableUdpPort : UdpPort
         }
     }
 
-    public override ReadOnlySpan<byte> Received(int index, out Peer from)
+    public override ReadOnlySpan<byte> GetReceivedDatagram(int index, out Peer from)
     {
-        from = ((IPEndPoint)Local.Create(_from)).ToPeer();
-        return _received.AsSpan(0, _receivedSize);
+        from = ((IPEndPoint)LocalEndPoint.Create(_from)).ToPeer();
+        return _receiveBuffer.AsSpan(0, _receivedSize);
     }
 
-    public override Span<byte> Take(int size, Peer to)
+    public override Span<byte> GetSendBuffer(int size, Peer to)
     {
         Flush();
-        (_takenSize, _to) = (size, to);
-        return _taken.AsSpan(0, size);
+        (_queuedBytes, _to) = (size, to);
+        return _sendBuffer.AsSpan(0, size);
     }
 
     public override void Flush()
     {
-        if (_takenSize == 0)
+        if (_queuedBytes == 0)
         {
             return;
         }
 
         try
         {
-            Socket.SendTo(_taken.AsSpan(0, _takenSize), SocketFlags.None, _to.ToEndPoint(Local.AddressFamily));
+            Socket.SendTo(
+                _sendBuffer.AsSpan(0, _queuedBytes),
+                SocketFlags.None,
+                _to.ToEndPoint(LocalEndPoint.AddressFamily)
+            );
         }
         catch (SocketException)
         {
             // A datagram may be lost here as anywhere on its way; whoever waits for its answer sends it again.
         }
 
-        _takenSize = 0;
+        _queuedBytes = 0;
     }
 
     protected override void Dispose(bool disposing)
     {
         base.Dispose(disposing);
-        _waker.Dispose();
+        _wakeSocket.Dispose();
     }
 }

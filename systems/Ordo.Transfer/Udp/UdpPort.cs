@@ -12,20 +12,20 @@ namespace Ordo.Transfer.Udp;
 internal abstract class UdpPort : IDisposable
 {
     /// <summary>The largest datagram of UDP over IPv4: 65 535 bytes less the headers of IP and UDP.</summary>
-    public const int MaxDatagram = 65_507;
+    public const int MaxDatagramSize = 65_507;
 
     /// <summary>
     /// Asked of the system, which caps it (net.core.rmem_max): some ms at 1 GB/s, in which the thread may be elsewhere.
     /// </summary>
-    private const int SystemBuffer = 4 << 20;
+    private const int SocketBufferSize = 4 << 20;
 
     protected UdpPort(Socket socket)
     {
         Socket = socket;
-        Local = (IPEndPoint)socket.LocalEndPoint!;
+        LocalEndPoint = (IPEndPoint)socket.LocalEndPoint!;
     }
 
-    public IPEndPoint Local { get; }
+    public IPEndPoint LocalEndPoint { get; }
 
     protected Socket Socket { get; }
 
@@ -47,8 +47,8 @@ internal abstract class UdpPort : IDisposable
         var socket = new Socket(local.AddressFamily, SocketType.Dgram, ProtocolType.Udp)
         {
             Blocking = false,
-            ReceiveBufferSize = SystemBuffer,
-            SendBufferSize = SystemBuffer,
+            ReceiveBufferSize = SocketBufferSize,
+            SendBufferSize = SocketBufferSize,
         };
         try
         {
@@ -65,9 +65,9 @@ internal abstract class UdpPort : IDisposable
     /// <summary>
     /// Has too large datagrams dropped, not cut in pieces, so that the sender finds the size that passes (RFC 8899).
     /// </summary>
-    public virtual void ForbidFragments()
+    public virtual void DisableFragmentation()
     {
-        if (Local.AddressFamily == AddressFamily.InterNetwork)
+        if (LocalEndPoint.AddressFamily == AddressFamily.InterNetwork)
         {
             Socket.DontFragment = true;
         }
@@ -81,18 +81,18 @@ internal abstract class UdpPort : IDisposable
     public abstract void Wake();
 
     /// <summary>Takes what has arrived, without waiting.</summary>
-    /// <returns>How many datagrams <see cref="Received"/> holds now; 0 when there are none.</returns>
+    /// <returns>How many datagrams <see cref="GetReceivedDatagram"/> holds now; 0 when there are none.</returns>
     public abstract int Receive();
 
     /// <summary>A datagram of the last <see cref="Receive"/>, valid until the next.</summary>
     /// <param name="index">0 to what it returned, less one.</param>
-    public abstract ReadOnlySpan<byte> Received(int index, out Peer from);
+    public abstract ReadOnlySpan<byte> GetReceivedDatagram(int index, out Peer from);
 
     /// <summary>
     /// Room for the next datagram, valid until the next call; <see cref="Flush"/> sends it, or a full batch does.
     /// </summary>
-    /// <param name="size">At most <see cref="MaxDatagram"/> bytes; all of them are sent.</param>
-    public abstract Span<byte> Take(int size, Peer to);
+    /// <param name="size">At most <see cref="MaxDatagramSize"/> bytes; all of them are sent.</param>
+    public abstract Span<byte> GetSendBuffer(int size, Peer to);
 
     /// <summary>Sends what was taken. What the system has no room for is lost, as on the way.</summary>
     public abstract void Flush();

@@ -6,10 +6,10 @@ namespace Ordo.Workers.Commands;
 /// <summary><c>ordo work grpc-client HOST:PORT</c>: the interactive client.</summary>
 internal static class GrpcClientCommand
 {
-    public static Verb Create()
+    public static CliCommand Create()
     {
-        var server = VerbOptions.Address("server", "The server that is asked.");
-        var verb = new Verb(
+        var server = CliOptions.AddressArgument("server", "The server that is asked.");
+        var command = new CliCommand(
             "grpc-client",
             "Reads lines and asks the server: reverse <text>, split <text>, isprime <number> …, exit. It talks to servers of other implementations too. Exit code 1 when the input ended, other than by exit, and a line of it has no answer.",
             "ordo work grpc-client 127.0.0.1:7720",
@@ -18,19 +18,19 @@ internal static class GrpcClientCommand
         {
             server,
         };
-        verb.SetAction(
-            async (parsed, _) =>
+        command.SetAction(
+            async (parseResult, _) =>
             {
-                using var stop = new StopSignals();
-                using var session = new GrpcSession(
-                    parsed.GetRequiredValue(server),
+                using var shutdown = new ShutdownSignals();
+                using var session = new InteractiveGrpcClient(
+                    parseResult.GetRequiredValue(server),
                     StandardInput.Reader,
                     Console.Out,
-                    ErrorLine.Tell
+                    StandardError.WriteLine
                 );
-                return await session.RunAsync(stop.Token) ? 0 : CommandException.Failed;
+                return await session.RunAsync(shutdown.Token) ? 0 : CommandException.FailureExitCode;
             }
         );
-        return verb;
+        return command;
     }
 }

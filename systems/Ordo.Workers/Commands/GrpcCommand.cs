@@ -7,11 +7,11 @@ namespace Ordo.Workers.Commands;
 /// <summary><c>ordo work grpc PORT</c>: serves reverse, split and isprime.</summary>
 internal static class GrpcCommand
 {
-    public static Verb Create()
+    public static CliCommand Create()
     {
-        var port = VerbOptions.Port("Where to listen.");
-        var host = ServerArguments.Host();
-        var verb = new Verb(
+        var port = CliOptions.PortArgument("Where to listen.");
+        var host = ServerArguments.HostOption();
+        var command = new CliCommand(
             "grpc",
             "Serves reverse, split and isprime over gRPC, to clients of any language. Ctrl-C ends it.",
             "ordo work grpc 7720",
@@ -21,24 +21,24 @@ internal static class GrpcCommand
             port,
             host,
         };
-        verb.SetAction(
-            (parsed, stop) =>
+        command.SetAction(
+            (parseResult, stop) =>
                 RunAsync(
-                    new IPEndPoint(parsed.GetRequiredValue(host), parsed.GetRequiredValue(port)),
-                    parsed.InvocationConfiguration.Output,
+                    new IPEndPoint(parseResult.GetRequiredValue(host), parseResult.GetRequiredValue(port)),
+                    parseResult.InvocationConfiguration.Output,
                     stop
                 )
         );
-        return verb;
+        return command;
     }
 
     private static async Task<int> RunAsync(IPEndPoint address, TextWriter output, CancellationToken stop)
     {
         var stopped = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        using var signals = new StopSignals(() => stopped.TrySetResult());
-        await using var ending = stop.Register(() => stopped.TrySetResult());
+        using var signals = new ShutdownSignals(() => stopped.TrySetResult());
+        await using var stopRegistration = stop.Register(() => stopped.TrySetResult());
         await using var server = await GrpcServer.StartAsync(address, stop);
-        ErrorLine.Tell($"gRPC is served on {address}: ask with 'ordo work grpc-client {address}'.");
+        StandardError.WriteLine($"gRPC is served on {address}: ask with 'ordo work grpc-client {address}'.");
         await stopped.Task;
         output.WriteLine("Shutting down");
         output.Flush();

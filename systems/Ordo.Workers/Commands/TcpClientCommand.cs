@@ -9,9 +9,9 @@ namespace Ordo.Workers.Commands;
 /// <summary><c>ordo work tcp-client HOST:PORT</c>: asks a prime server.</summary>
 internal static class TcpClientCommand
 {
-    public static Verb Create()
+    public static CliCommand Create()
     {
-        var server = VerbOptions.Address("server", "The server that is asked.");
+        var server = CliOptions.AddressArgument("server", "The server that is asked.");
         var numbers = new Argument<IReadOnlyList<long>>("numbers")
         {
             Description = "What to ask about; without any, the twelve numbers of the published client.",
@@ -19,7 +19,7 @@ internal static class TcpClientCommand
             Arity = ArgumentArity.ZeroOrMore,
             CustomParser = ParseNumbers,
         };
-        var verb = new Verb(
+        var command = new CliCommand(
             "tcp-client",
             "Asks a server of primes over TCP, of ours or of another implementation, about numbers one after the other. Exit code 1 when the server is not there or leaves.",
             "ordo work tcp-client 127.0.0.1:7700",
@@ -29,20 +29,22 @@ internal static class TcpClientCommand
             server,
             numbers,
         };
-        verb.SetAction(
-            async (parsed, _) =>
+        command.SetAction(
+            async (parseResult, _) =>
             {
-                var asked = parsed.GetValue(numbers) is { Count: > 0 } given ? given : PrimeClient.PublishedNumbers;
+                var numbersToTest = parseResult.GetValue(numbers) is { Count: > 0 } specified
+                    ? specified
+                    : PrimeClient.DefaultNumbers;
                 return await PrimeClient.RunAsync(
-                    parsed.GetRequiredValue(server),
-                    asked,
-                    parsed.InvocationConfiguration.Output
+                    parseResult.GetRequiredValue(server),
+                    numbersToTest,
+                    parseResult.InvocationConfiguration.Output
                 )
                     ? 0
-                    : CommandException.Failed;
+                    : CommandException.FailureExitCode;
             }
         );
-        return verb;
+        return command;
     }
 
     private static List<long> ParseNumbers(ArgumentResult result)
@@ -50,7 +52,7 @@ internal static class TcpClientCommand
         var numbers = new List<long>();
         foreach (var token in result.Tokens)
         {
-            if (DecimalText.TryParse(token.Value, out long number))
+            if (IntegerParser.TryParse(token.Value, out long number))
             {
                 numbers.Add(number);
             }

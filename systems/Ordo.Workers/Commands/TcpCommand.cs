@@ -10,16 +10,16 @@ namespace Ordo.Workers.Commands;
 /// <summary><c>ordo work tcp PORT</c>: the prime server over TCP.</summary>
 internal static class TcpCommand
 {
-    public static Verb Create()
+    public static CliCommand Create()
     {
-        var port = VerbOptions.Port("Where to listen.");
-        var workers = VerbOptions.Number(
+        var port = CliOptions.PortArgument("Where to listen.");
+        var workers = CliOptions.NumberOption(
             "--workers",
             $"How many threads, each of which serves one client at a time. Default {PrimeServerOptions.DefaultWorkers}.",
             PrimeServerOptions.MinWorkers,
             PrimeServerOptions.MaxWorkers
         );
-        var host = ServerArguments.Host();
+        var host = ServerArguments.HostOption();
         var full = new Option<bool>("--full") { Description = "Put the number in front of the answer: '7 is prime'." };
         var lines = new Option<bool>("--lines")
         {
@@ -29,7 +29,7 @@ internal static class TcpCommand
         {
             Description = "Take each number as four bytes, the highest first, instead of text.",
         };
-        var verb = new Verb(
+        var command = new CliCommand(
             "tcp",
             "Tells over TCP which numbers are prime: decimal text in, 'is prime' or 'is not prime' out. Clients beyond the workers wait for their turn. Ctrl-C ends it.",
             "ordo work tcp 7700",
@@ -43,29 +43,29 @@ internal static class TcpCommand
             lines,
             binary,
         };
-        verb.SetAction(
-            (parsed, _) =>
+        command.SetAction(
+            (parseResult, _) =>
             {
-                var address = new IPEndPoint(parsed.GetRequiredValue(host), parsed.GetRequiredValue(port));
+                var address = new IPEndPoint(parseResult.GetRequiredValue(host), parseResult.GetRequiredValue(port));
                 var options = new PrimeServerOptions(address)
                 {
-                    Workers = (int)(parsed.GetValue(workers) ?? PrimeServerOptions.DefaultWorkers),
-                    IsBinary = parsed.GetValue(binary),
-                    Style = new AnswerStyle(parsed.GetValue(full), parsed.GetValue(lines)),
+                    WorkerCount = (int)(parseResult.GetValue(workers) ?? PrimeServerOptions.DefaultWorkers),
+                    UseBinaryFraming = parseResult.GetValue(binary),
+                    ResponseFormat = new PrimeResponseFormat(parseResult.GetValue(full), parseResult.GetValue(lines)),
                 };
-                return RunAsync(options, parsed.InvocationConfiguration.Output);
+                return RunAsync(options, parseResult.InvocationConfiguration.Output);
             }
         );
-        return verb;
+        return command;
     }
 
     private static async Task<int> RunAsync(PrimeServerOptions options, TextWriter output)
     {
-        using var stop = new StopSignals();
+        using var shutdown = new ShutdownSignals();
         await using var printer = new LinePrinter(output);
         using var server = Listen(options, printer.Print);
-        ErrorLine.Tell($"the prime server with {options.Workers} workers listens on {server.Address}.");
-        server.Run(stop.Token);
+        StandardError.WriteLine($"the prime server with {options.WorkerCount} workers listens on {server.Address}.");
+        server.Run(shutdown.Token);
         return 0;
     }
 

@@ -9,7 +9,7 @@ namespace Ordo.Workers.Commands;
 /// </summary>
 internal static class ZmqArguments
 {
-    public static Option<string> BrokerHost() =>
+    public static Option<string> BrokerHostOption() =>
         new("--host")
         {
             Description = $"The host of the broker. Default {ServerArguments.Localhost}.",
@@ -21,12 +21,12 @@ internal static class ZmqArguments
     /// <summary>An address of IPv6 may stand in brackets; they are no part of it.</summary>
     private static string? ParseHost(ArgumentResult result)
     {
-        if (HostAndPort.TryCreate(result.Tokens[0].Value, "1", out var address, out var problem))
+        if (HostAndPort.TryCreate(result.Tokens[0].Value, "1", out var address, out var error))
         {
             return address.Host;
         }
 
-        result.AddError(problem);
+        result.AddError(error);
         return null;
     }
 }

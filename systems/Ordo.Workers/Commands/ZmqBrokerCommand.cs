@@ -9,15 +9,15 @@ namespace Ordo.Workers.Commands;
 /// </summary>
 internal static class ZmqBrokerCommand
 {
-    public static Verb Create()
+    public static CliCommand Create()
     {
-        var clientInputs = VerbOptions.Port("The port that takes the lines of clients.", "client_inputs");
-        var clientOutputs = VerbOptions.Port("The port that publishes to all clients.", "client_outputs");
-        var workerInputs = VerbOptions.Port("The port that gives requests to workers.", "worker_inputs");
-        var workerOutputs = VerbOptions.Port("The port that takes the answers of workers.", "worker_outputs");
-        var host = ServerArguments.Host();
+        var clientInputs = CliOptions.PortArgument("The port that takes the lines of clients.", "client_inputs");
+        var clientOutputs = CliOptions.PortArgument("The port that publishes to all clients.", "client_outputs");
+        var workerInputs = CliOptions.PortArgument("The port that gives requests to workers.", "worker_inputs");
+        var workerOutputs = CliOptions.PortArgument("The port that takes the answers of workers.", "worker_outputs");
+        var host = ServerArguments.HostOption();
         var echoAll = new Option<bool>("--echo-all") { Description = "Show all clients the requests, too." };
-        var verb = new Verb(
+        var command = new CliCommand(
             "broker",
             "Runs a broker: a line that begins with isprime or gcd goes to the workers, every other line to all clients. Ctrl-C ends it.",
             "ordo work zmq broker 5000 5001 5002 5003",
@@ -31,38 +31,42 @@ internal static class ZmqBrokerCommand
             host,
             echoAll,
         };
-        verb.SetAction(
-            (parsed, _) =>
+        command.SetAction(
+            (parseResult, _) =>
                 RunAsync(
                     new BrokerPorts(
-                        $"{parsed.GetRequiredValue(host)}",
-                        parsed.GetRequiredValue(clientInputs),
-                        parsed.GetRequiredValue(clientOutputs),
-                        parsed.GetRequiredValue(workerInputs),
-                        parsed.GetRequiredValue(workerOutputs)
+                        $"{parseResult.GetRequiredValue(host)}",
+                        parseResult.GetRequiredValue(clientInputs),
+                        parseResult.GetRequiredValue(clientOutputs),
+                        parseResult.GetRequiredValue(workerInputs),
+                        parseResult.GetRequiredValue(workerOutputs)
                     ),
-                    parsed.GetValue(echoAll)
+                    parseResult.GetValue(echoAll)
                 )
         );
-        return verb;
+        return command;
     }
 
-    private static async Task<int> RunAsync(BrokerPorts ports, bool echoesAll)
+    private static async Task<int> RunAsync(BrokerPorts ports, bool echoAll)
     {
         if (
-            new HashSet<int>([ports.ClientInputs, ports.ClientOutputs, ports.WorkerInputs, ports.WorkerOutputs]).Count
-            < 4
+            new HashSet<int>([
+                ports.ClientInputPort,
+                ports.ClientOutputPort,
+                ports.WorkerInputPort,
+                ports.WorkerOutputPort,
+            ]).Count < 4
         )
         {
-            throw new CommandException("the four ports must differ.", CommandException.Usage);
+            throw new CommandException("the four ports must differ.", CommandException.UsageExitCode);
         }
 
-        LibzmqLibrary.Require();
+        LibzmqLoader.EnsureLoaded();
         await using var printer = new LinePrinter(Console.Out);
-        using var broker = new BrokerHost(ports, echoesAll, printer.Print, TimeProvider.System);
-        using var stop = new StopSignals(broker.Stop);
-        ErrorLine.Tell(
-            $"the broker listens on {ports.Host}: {ports.ClientInputs} {ports.ClientOutputs} {ports.WorkerInputs} {ports.WorkerOutputs}."
+        using var broker = new BrokerHost(ports, echoAll, printer.Print, TimeProvider.System);
+        using var shutdown = new ShutdownSignals(broker.Stop);
+        StandardError.WriteLine(
+            $"the broker listens on {ports.Host}: {ports.ClientInputPort} {ports.ClientOutputPort} {ports.WorkerInputPort} {ports.WorkerOutputPort}."
         );
         broker.Run();
         return 0;

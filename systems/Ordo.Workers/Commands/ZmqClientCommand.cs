@@ -6,47 +6,47 @@ namespace Ordo.Workers.Commands;
 /// <summary><c>ordo work zmq client P1 P2</c>: sends lines to a broker and shows what it publishes.</summary>
 internal static class ZmqClientCommand
 {
-    public static Verb Create()
+    public static CliCommand Create()
     {
-        var inputs = VerbOptions.Port("The broker's port that takes lines.", "client_inputs");
-        var outputs = VerbOptions.Port("The broker's port that publishes to all clients.", "client_outputs");
-        var host = ZmqArguments.BrokerHost();
-        var verb = new Verb(
+        var inputPort = CliOptions.PortArgument("The broker's port that takes lines.", "client_inputs");
+        var outputPort = CliOptions.PortArgument("The broker's port that publishes to all clients.", "client_outputs");
+        var host = ZmqArguments.BrokerHostOption();
+        var command = new CliCommand(
             "client",
             "Reads lines and sends them to a broker; shows what the broker publishes. 'isprime N' and 'gcd A B' are requests, every other line is for all clients. Ctrl-C ends it. Exit code 1 when the input ended and something of it was not taken.",
             "ordo work zmq client 5000 5001",
             "echo isprime 11 | ordo work zmq client 5000 5001"
         )
         {
-            inputs,
-            outputs,
+            inputPort,
+            outputPort,
             host,
         };
-        verb.SetAction(parsed =>
+        command.SetAction(parseResult =>
             Run(
-                ZmqEndpoint.Tcp(parsed.GetRequiredValue(host), parsed.GetRequiredValue(inputs)),
-                ZmqEndpoint.Tcp(parsed.GetRequiredValue(host), parsed.GetRequiredValue(outputs))
+                ZmqEndpoint.ForTcp(parseResult.GetRequiredValue(host), parseResult.GetRequiredValue(inputPort)),
+                ZmqEndpoint.ForTcp(parseResult.GetRequiredValue(host), parseResult.GetRequiredValue(outputPort))
             )
         );
-        return verb;
+        return command;
     }
 
-    private static int Run(string inputs, string outputs)
+    private static int Run(string inputEndpoint, string outputEndpoint)
     {
-        LibzmqLibrary.Require();
+        LibzmqLoader.EnsureLoaded();
         var console = new ClientConsole(
             Console.Out,
             isTerminal: !Console.IsInputRedirected && !Console.IsOutputRedirected
         );
-        using var client = new ClientHost(
-            inputs,
-            outputs,
+        using var client = new BrokerClient(
+            inputEndpoint,
+            outputEndpoint,
             StandardInput.Reader,
             console,
-            ErrorLine.Tell,
+            StandardError.WriteLine,
             TimeProvider.System
         );
-        using var stop = new StopSignals(client.Stop);
+        using var shutdown = new ShutdownSignals(client.Stop);
         client.Run();
         if (client.IsStopped)
         {
@@ -54,6 +54,6 @@ internal static class ZmqClientCommand
             return 0;
         }
 
-        return client.HasFailed ? CommandException.Failed : 0;
+        return client.HasFailed ? CommandException.FailureExitCode : 0;
     }
 }

@@ -5,7 +5,7 @@ namespace Ordo.Workers.Commands;
 /// <summary><c>ordo work zmq</c>: a broker, its workers and its clients.</summary>
 internal static class ZmqCommand
 {
-    public static Verb Create() =>
+    public static CliCommand Create() =>
         new(
             "zmq",
             "A chat and calculating broker over ZeroMQ, its workers and its clients.",
@@ -13,8 +13,8 @@ internal static class ZmqCommand
         )
         {
             ZmqBrokerCommand.Create(),
-            ZmqWorkerCommand.CreatePrimer(),
-            ZmqWorkerCommand.CreateGcd(),
+            ZmqWorkerCommand.CreatePrimeCommand(),
+            ZmqWorkerCommand.CreateGcdCommand(),
             ZmqClientCommand.Create(),
         };
 }

@@ -8,41 +8,47 @@ namespace Ordo.Workers.Commands;
 internal static class ZmqWorkerCommand
 {
     /// <summary>Builds the verb of the workers that know primes.</summary>
-    public static Verb CreatePrimer() => Create("primer", "isprime N", Keyword.IsPrime);
+    public static CliCommand CreatePrimeCommand() => Create("primer", "isprime N", RequestKeyword.IsPrime);
 
     /// <summary>Builds the verb of the workers that know greatest common divisors.</summary>
-    public static Verb CreateGcd() => Create("gcd", "gcd A B", Keyword.Gcd);
+    public static CliCommand CreateGcdCommand() => Create("gcd", "gcd A B", RequestKeyword.Gcd);
 
-    private static Verb Create(string name, string request, Keyword keyword)
+    private static CliCommand Create(string name, string requestSyntax, RequestKeyword keyword)
     {
-        var inputs = VerbOptions.Port("The broker's port that gives requests.", "worker_inputs");
-        var outputs = VerbOptions.Port("The broker's port that takes answers.", "worker_outputs");
-        var host = ZmqArguments.BrokerHost();
-        var verb = new Verb(
+        var inputPort = CliOptions.PortArgument("The broker's port that gives requests.", "worker_inputs");
+        var outputPort = CliOptions.PortArgument("The broker's port that takes answers.", "worker_outputs");
+        var host = ZmqArguments.BrokerHostOption();
+        var command = new CliCommand(
             name,
-            $"Runs a worker that answers the requests '{request}' of a broker. Ctrl-C ends it.",
+            $"Runs a worker that answers the requests '{requestSyntax}' of a broker. Ctrl-C ends it.",
             $"ordo work zmq {name} 5002 5003"
         )
         {
-            inputs,
-            outputs,
+            inputPort,
+            outputPort,
             host,
         };
-        verb.SetAction(parsed =>
+        command.SetAction(parseResult =>
             Run(
-                ZmqEndpoint.Tcp(parsed.GetRequiredValue(host), parsed.GetRequiredValue(inputs)),
-                ZmqEndpoint.Tcp(parsed.GetRequiredValue(host), parsed.GetRequiredValue(outputs)),
+                ZmqEndpoint.ForTcp(parseResult.GetRequiredValue(host), parseResult.GetRequiredValue(inputPort)),
+                ZmqEndpoint.ForTcp(parseResult.GetRequiredValue(host), parseResult.GetRequiredValue(outputPort)),
                 keyword
             )
         );
-        return verb;
+        return command;
     }
 
-    private static int Run(string inputs, string outputs, Keyword keyword)
+    private static int Run(string inputEndpoint, string outputEndpoint, RequestKeyword keyword)
     {
-        LibzmqLibrary.Require();
-        using var worker = new WorkerHost(inputs, outputs, keyword, ErrorLine.Tell, TimeProvider.System);
-        using var stop = new StopSignals(worker.Stop);
+        LibzmqLoader.EnsureLoaded();
+        using var worker = new BrokerWorker(
+            inputEndpoint,
+            outputEndpoint,
+            keyword,
+            StandardError.WriteLine,
+            TimeProvider.System
+        );
+        using var shutdown = new ShutdownSignals(worker.Stop);
         worker.Run();
         Console.Out.WriteLine("Terminating worker");
         return 0;

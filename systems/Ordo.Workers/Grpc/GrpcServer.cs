@@ -10,38 +10,38 @@ internal sealed class GrpcServer : IAsyncDisposable
     /// <summary>A user who ends the server waits for that; only a client that reads nothing takes so long.</summary>
     private static readonly TimeSpan DefaultCloseTimeout = TimeSpan.FromSeconds(2);
 
-    private readonly ServerPorts _port;
+    private readonly KestrelHost _host;
 
-    private GrpcServer(ServerPorts port) => _port = port;
+    private GrpcServer(KestrelHost host) => _host = host;
 
-    public int Port => _port.Port;
+    public int Port => _host.Port;
 
     /// <summary>Listens.</summary>
     /// <param name="address">Where; port 0 is any that is free.</param>
     /// <param name="closeTimeout">
     /// How long clients have at the end to take what is on its way to them. Default 2 s.
     /// </param>
-    /// <exception cref="PortException">The port cannot be listened on.</exception>
+    /// <exception cref="ListenException">The port cannot be listened on.</exception>
     public static async Task<GrpcServer> StartAsync(
         IPEndPoint address,
         CancellationToken cancellation,
         TimeSpan? closeTimeout = null
     )
     {
-        var port = new ServerPorts(closeTimeout: closeTimeout ?? DefaultCloseTimeout);
-        port.ListenGrpc(address);
-        port.Add(new ReverseService(), WorkLimits.MessageBytes);
-        port.Add(new SplitService(), WorkLimits.MessageBytes);
-        port.Add(new IsprimeService(port.Stopping), WorkLimits.MessageBytes);
-        port.Add(new FacadeService(port.Stopping), WorkLimits.MessageBytes);
+        var host = new KestrelHost(closeTimeout: closeTimeout ?? DefaultCloseTimeout);
+        host.ListenGrpc(address);
+        host.AddGrpcService(new ReverseService(), GrpcServiceLimits.MaxMessageBytes);
+        host.AddGrpcService(new SplitService(), GrpcServiceLimits.MaxMessageBytes);
+        host.AddGrpcService(new IsPrimeService(host.Stopping), GrpcServiceLimits.MaxMessageBytes);
+        host.AddGrpcService(new CombinedTextService(host.Stopping), GrpcServiceLimits.MaxMessageBytes);
         try
         {
-            await port.StartAsync(cancellation);
-            return new GrpcServer(port);
+            await host.StartAsync(cancellation);
+            return new GrpcServer(host);
         }
         catch
         {
-            await port.DisposeAsync();
+            await host.DisposeAsync();
             throw;
         }
     }
@@ -49,7 +49,7 @@ internal sealed class GrpcServer : IAsyncDisposable
     /// <summary>Ends the streams that are open, and frees the port.</summary>
     public async ValueTask DisposeAsync()
     {
-        await _port.StopAsync();
-        await _port.DisposeAsync();
+        await _host.StopAsync();
+        await _host.DisposeAsync();
     }
 }

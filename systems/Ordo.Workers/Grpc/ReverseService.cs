@@ -8,5 +8,5 @@ namespace Ordo.Workers.Grpc;
 internal sealed class ReverseService : Reverse.ReverseBase
 {
     public override Task<reverse_output> reverse(reverse_input request, ServerCallContext context) =>
-        Task.FromResult(new reverse_output { Message = TextWork.Reverse(request.Text) });
+        Task.FromResult(new reverse_output { Message = TextOperations.Reverse(request.Text) });
 }

@@ -8,7 +8,7 @@ internal sealed class SplitService : Split.SplitBase
 {
     public override Task<split_output> split(split_input request, ServerCallContext context)
     {
-        var parts = SplitText.Into(request.Text, request.Delim);
+        var parts = GrpcTextSplitter.Split(request.Text, request.Delim);
         return Task.FromResult(new split_output { N = parts.Length, Text = { parts } });
     }
 }

@@ -11,7 +11,7 @@ namespace Ordo.Workers.Tcp;
 internal static class PrimeClient
 {
     /// <summary>The numbers of the specification, in its order.</summary>
-    public static IReadOnlyList<long> PublishedNumbers { get; } =
+    public static IReadOnlyList<long> DefaultNumbers { get; } =
     [
         15492781,
         15492787,
@@ -30,20 +30,20 @@ internal static class PrimeClient
     /// <summary>
     /// After such a silence, which a queue may cause, the system asks each second whether the other machine is there.
     /// </summary>
-    private const int AskAfterSeconds = 5;
+    private const int KeepAliveIdleSeconds = 5;
 
     /// <summary>
     /// A server that listens accepts within milliseconds; where nobody answers, the system would try for minutes.
     /// </summary>
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(5);
 
-    private const int MaxAnswerBytes = 1024; // As much as the published clients take.
+    private const int MaxResponseBytes = 1024; // As much as the published clients take.
 
     /// <summary>An answer that is none of the published ones is whole when nothing follows for so long.</summary>
-    private static readonly TimeSpan Silence = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan ResponseIdleTimeout = TimeSpan.FromMilliseconds(20);
 
     /// <summary>How long to wait for the rest after the beginning of a published answer has arrived.</summary>
-    private static readonly TimeSpan SilenceWithinAnswer = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan PartialResponseTimeout = TimeSpan.FromSeconds(5);
 
     /// <summary>Asks about all numbers.</summary>
     /// <returns>False when the server was not there, or left; that, too, is printed.</returns>
@@ -52,12 +52,12 @@ internal static class PrimeClient
         try
         {
             using var socket = await ConnectAsync(server);
-            output.WriteLine($"Connected to {PeerName.Of(server.Host, server.Port)}");
+            output.WriteLine($"Connected to {PythonAddressFormatter.Format(server.Host, server.Port)}");
             foreach (var number in numbers)
             {
-                var answer = Ask(socket, number);
+                var response = QueryNumber(socket, number);
                 output.WriteLine(
-                    answer.StartsWith($"{number} ", StringComparison.Ordinal) ? answer : $"{number} {answer}"
+                    response.StartsWith($"{number} ", StringComparison.Ordinal) ? response : $"{number} {response}"
                 );
             }
 
@@ -78,10 +78,10 @@ internal static class PrimeClient
         try
         {
             socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, optionValue: true);
-            socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, AskAfterSeconds);
+            socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, KeepAliveIdleSeconds);
             socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, 1);
-            using var limit = new CancellationTokenSource(ConnectTimeout);
-            await socket.ConnectAsync(server.Host, server.Port, limit.Token);
+            using var timeout = new CancellationTokenSource(ConnectTimeout);
+            await socket.ConnectAsync(server.Host, server.Port, timeout.Token);
             return socket;
         }
         catch
@@ -92,27 +92,27 @@ internal static class PrimeClient
     }
 
     /// <summary>Asks about a number and gives whatever is answered, which has no end mark.</summary>
-    private static string Ask(Socket socket, long number)
+    private static string QueryNumber(Socket socket, long number)
     {
         socket.Send(Encoding.ASCII.GetBytes($"{number}"));
-        var incoming = new byte[MaxAnswerBytes];
+        var buffer = new byte[MaxResponseBytes];
         var (length, text) = (0, "");
         do
         {
-            var more = socket.Receive(incoming.AsSpan(length));
-            if (more == 0)
+            var bytesRead = socket.Receive(buffer.AsSpan(length));
+            if (bytesRead == 0)
             {
                 throw new EndOfStreamException($"The server closed before it answered for {number}.");
             }
 
-            length += more;
-            text = Encoding.UTF8.GetString(incoming, 0, length).Trim(); // The new line of the answer before may stand first.
-        } while (length < MaxAnswerBytes && MoreFollows(socket, number, text));
-        return PlainLine.Of(text);
+            length += bytesRead;
+            text = Encoding.UTF8.GetString(buffer, 0, length).Trim(); // The new line of the answer before may stand first.
+        } while (length < MaxResponseBytes && WaitForMoreData(socket, number, text));
+        return LineSanitizer.Sanitize(text);
     }
 
     /// <summary>Decides whether the text received so far is only part of the answer. It may wait for more.</summary>
-    private static bool MoreFollows(Socket socket, long number, string text)
+    private static bool WaitForMoreData(Socket socket, long number, string text)
     {
         if (text.Length == 0)
         {
@@ -124,8 +124,8 @@ internal static class PrimeClient
             return false;
         }
 
-        string[] published = ["is prime", "is not prime", $"{number} is prime", $"{number} is not prime"];
-        var isTruncated = published.Any(answer => answer.StartsWith(text, StringComparison.Ordinal));
-        return socket.Poll(isTruncated ? SilenceWithinAnswer : Silence, SelectMode.SelectRead);
+        string[] knownResponses = ["is prime", "is not prime", $"{number} is prime", $"{number} is not prime"];
+        var isTruncated = knownResponses.Any(response => response.StartsWith(text, StringComparison.Ordinal));
+        return socket.Poll(isTruncated ? PartialResponseTimeout : ResponseIdleTimeout, SelectMode.SelectRead);
     }
 }

@@ -17,17 +17,17 @@ internal sealed class PrimeServer : IDisposable
     /// <summary>
     /// Connections that wait for a worker, each with a descriptor and buffers; others wait in the kernel's queue.
     /// </summary>
-    private const int MaxWaiting = 1024;
+    private const int MaxQueuedConnections = 1024;
 
     /// <summary>
     /// Connections that the kernel holds until they are accepted: a burst of clients, not a lasting state.
     /// </summary>
-    private const int MaxUnaccepted = 512;
+    private const int ListenBacklog = 512;
 
     /// <summary>
     /// How long to leave the port alone when the next connection cannot be had, as when no descriptor is free.
     /// </summary>
-    private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan AcceptRetryDelay = TimeSpan.FromMilliseconds(100);
 
     /// <summary>
     /// A client that takes less than one send of answers, some 16 KB, in this time is given up: it holds up memory.
@@ -37,11 +37,11 @@ internal sealed class PrimeServer : IDisposable
     /// <summary>
     /// After such a silence the system asks whether the other machine is there: one that vanished frees its worker.
     /// </summary>
-    private const int AskAfterSeconds = 60;
+    private const int KeepAliveIdleSeconds = 60;
 
     private readonly PrimeServerOptions _options;
     private readonly Action<string> _print;
-    private readonly Lock _console = new();
+    private readonly Lock _consoleLock = new();
     private readonly Socket _listener;
 
     private PrimeServer(PrimeServerOptions options, Action<string> print, Socket listener)
@@ -62,7 +62,7 @@ internal sealed class PrimeServer : IDisposable
         try
         {
             listener.Bind(options.Address);
-            listener.Listen(MaxUnaccepted);
+            listener.Listen(ListenBacklog);
             return new PrimeServer(options, print, listener);
         }
         catch
@@ -78,14 +78,14 @@ internal sealed class PrimeServer : IDisposable
     public void Run(CancellationToken stop)
     {
         WarmUp();
-        using var waiting = new BlockingCollection<Socket>(MaxWaiting);
-        var workers = StartWorkers(waiting, stop);
+        using var connectionQueue = new BlockingCollection<Socket>(MaxQueuedConnections);
+        var workers = StartWorkers(connectionQueue, stop);
         using (stop.Register(_listener.Dispose))
         {
-            AcceptUntilStopped(waiting, stop);
+            AcceptUntilStopped(connectionQueue, stop);
         }
 
-        lock (_console)
+        lock (_consoleLock)
         {
             _print("");
             _print("Shutting down");
@@ -96,7 +96,7 @@ internal sealed class PrimeServer : IDisposable
             worker.Join();
         }
 
-        while (waiting.TryTake(out var unserved))
+        while (connectionQueue.TryTake(out var unserved))
         {
             unserved.Dispose();
         }
@@ -111,19 +111,19 @@ internal sealed class PrimeServer : IDisposable
     /// </summary>
     private void WarmUp()
     {
-        using var one = new Socket(_options.Address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
-        Prepare(one);
+        using var socket = new Socket(_options.Address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+        ConfigureSocket(socket);
         foreach (var request in (PrimeRequest[])[new PrimeRequest(long.MaxValue), PrimeRequest.Invalid])
         {
-            AnswerText.Write(request, _options.Style, new ArrayBufferWriter<byte>());
+            PrimeResponseWriter.Write(request, _options.ResponseFormat, new ArrayBufferWriter<byte>());
         }
     }
 
-    private List<Thread> StartWorkers(BlockingCollection<Socket> waiting, CancellationToken stop)
+    private List<Thread> StartWorkers(BlockingCollection<Socket> connectionQueue, CancellationToken stop)
     {
         var workers = Enumerable
-            .Range(1, _options.Workers)
-            .Select(number => new Thread(() => Work(waiting, stop))
+            .Range(1, _options.WorkerCount)
+            .Select(number => new Thread(() => RunWorker(connectionQueue, stop))
             {
                 Name = $"prime worker {number}",
                 IsBackground = true,
@@ -133,13 +133,13 @@ internal sealed class PrimeServer : IDisposable
         return workers;
     }
 
-    private void AcceptUntilStopped(BlockingCollection<Socket> waiting, CancellationToken stop)
+    private void AcceptUntilStopped(BlockingCollection<Socket> connectionQueue, CancellationToken stop)
     {
         while (!stop.IsCancellationRequested)
         {
             if (Accept(stop) is { } client)
             {
-                Queue(client, waiting, stop);
+                EnqueueConnection(client, connectionQueue, stop);
             }
         }
     }
@@ -165,17 +165,21 @@ internal sealed class PrimeServer : IDisposable
         catch (SocketException)
         {
             // Mostly there is no descriptor left; whatever it is, it is no reason to leave those who are being served.
-            stop.WaitHandle.WaitOne(PauseAfterFailure);
+            stop.WaitHandle.WaitOne(AcceptRetryDelay);
         }
 
         return null;
     }
 
-    private static void Queue(Socket client, BlockingCollection<Socket> waiting, CancellationToken stop)
+    private static void EnqueueConnection(
+        Socket client,
+        BlockingCollection<Socket> connectionQueue,
+        CancellationToken stop
+    )
     {
         try
         {
-            waiting.Add(client, stop);
+            connectionQueue.Add(client, stop);
         }
         catch (OperationCanceledException)
         {
@@ -183,14 +187,14 @@ internal sealed class PrimeServer : IDisposable
         }
     }
 
-    private void Work(BlockingCollection<Socket> waiting, CancellationToken stop)
+    private void RunWorker(BlockingCollection<Socket> connectionQueue, CancellationToken stop)
     {
         try
         {
             while (true)
             {
-                using var client = waiting.Take(stop);
-                Serve(client, stop);
+                using var client = connectionQueue.Take(stop);
+                ServeClient(client, stop);
             }
         }
         catch (OperationCanceledException)
@@ -200,19 +204,19 @@ internal sealed class PrimeServer : IDisposable
     }
 
     /// <summary>Serves one client. What goes wrong with it ends its connection, not the worker.</summary>
-    private void Serve(Socket client, CancellationToken stop)
+    private void ServeClient(Socket client, CancellationToken stop)
     {
-        var name = PeerName.Of((IPEndPoint)client.RemoteEndPoint!);
+        var name = PythonAddressFormatter.Format((IPEndPoint)client.RemoteEndPoint!);
         PrintUnlessStopped($"{name} connected", stop);
-        using (stop.Register(() => HangUp(client)))
+        using (stop.Register(() => ShutdownSocket(client)))
         {
             try
             {
-                Prepare(client);
-                new PrimeConversation(
+                ConfigureSocket(client);
+                new PrimeConnectionHandler(
                     client,
-                    _options.IsBinary ? new BinaryFraming() : new TextFraming(),
-                    _options.Style
+                    _options.UseBinaryFraming ? new BinaryFraming() : new TextFraming(),
+                    _options.ResponseFormat
                 ).Run(stop);
             }
             catch (SocketException)
@@ -227,7 +231,7 @@ internal sealed class PrimeServer : IDisposable
     /// <summary>Prints who comes and goes, but nothing behind the lines that say that the server stops.</summary>
     private void PrintUnlessStopped(string line, CancellationToken stop)
     {
-        lock (_console)
+        lock (_consoleLock)
         {
             if (!stop.IsCancellationRequested)
             {
@@ -236,16 +240,16 @@ internal sealed class PrimeServer : IDisposable
         }
     }
 
-    private static void Prepare(Socket client)
+    private static void ConfigureSocket(Socket client)
     {
         client.NoDelay = true;
         client.SendTimeout = SendTimeoutMs;
         client.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, optionValue: true);
-        client.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, AskAfterSeconds);
+        client.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, KeepAliveIdleSeconds);
     }
 
     /// <summary>Wakes the worker that waits for this client. The worker owns the socket and closes it.</summary>
-    private static void HangUp(Socket client)
+    private static void ShutdownSocket(Socket client)
     {
         try
         {

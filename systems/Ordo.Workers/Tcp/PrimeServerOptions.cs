@@ -17,10 +17,10 @@ internal sealed record PrimeServerOptions(IPEndPoint Address)
     public const int MaxWorkers = 1024;
 
     /// <summary>Threads, each of which serves one connection at a time. Default 3; 2 to 1024.</summary>
-    public int Workers { get; init; } = DefaultWorkers;
+    public int WorkerCount { get; init; } = DefaultWorkers;
 
     /// <summary>Whether numbers come as four bytes instead of text.</summary>
-    public bool IsBinary { get; init; }
+    public bool UseBinaryFraming { get; init; }
 
-    public AnswerStyle Style { get; init; } = new();
+    public PrimeResponseFormat ResponseFormat { get; init; } = new();
 }

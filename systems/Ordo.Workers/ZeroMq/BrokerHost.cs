@@ -7,46 +7,46 @@ namespace Ordo.Workers.ZeroMq;
 /// <summary>Where a broker listens.</summary>
 internal sealed record BrokerPorts(
     string Host,
-    int ClientInputs,
-    int ClientOutputs,
-    int WorkerInputs,
-    int WorkerOutputs
+    int ClientInputPort,
+    int ClientOutputPort,
+    int WorkerInputPort,
+    int WorkerOutputPort
 );
 
 /// <summary>The broker on its four ports: one loop that owns the sockets and the machine.</summary>
 internal sealed class BrokerHost : IDisposable
 {
-    private readonly ZmqLoop _loop;
+    private readonly ZmqEventLoop _loop;
     private readonly Broker _broker;
-    private readonly Action<string> _say;
+    private readonly Action<string> _print;
     private readonly List<ZmqSocket> _sockets = [];
-    private readonly ZmqSocket _clientInputs;
-    private readonly ZmqSocket _clientOutputs;
-    private readonly ZmqSocket _workerInputs;
+    private readonly ZmqSocket _clientInputSocket;
+    private readonly ZmqSocket _clientOutputSocket;
+    private readonly ZmqSocket _workerInputSocket;
 
     /// <summary>Listens on the four ports.</summary>
     /// <param name="ports">Where; port 0 is a free one.</param>
-    /// <param name="echoesAll">Whether clients are shown the requests, too.</param>
-    /// <param name="say">Takes the lines of the console; it must not wait.</param>
+    /// <param name="echoAll">Whether clients are shown the requests, too.</param>
+    /// <param name="print">Takes the lines of the console; it must not wait.</param>
     /// <exception cref="CommandException">A port cannot be listened on.</exception>
-    public BrokerHost(BrokerPorts ports, bool echoesAll, Action<string> say, TimeProvider time)
+    public BrokerHost(BrokerPorts ports, bool echoAll, Action<string> print, TimeProvider time)
     {
-        _loop = new ZmqLoop(time);
-        _say = say;
+        _loop = new ZmqEventLoop(time);
+        _print = print;
 
-        _broker = new Broker(echoesAll);
+        _broker = new Broker(echoAll);
         try
         {
             // Like REP, this ROUTER answers one after the other; but it also hears of clients that send more than one
             // frame.
-            _clientInputs = Bind(ZmqSocketKind.Router, ports.Host, ports.ClientInputs);
-            ClientInputs = _clientInputs.LastEndpoint();
-            _clientOutputs = Bind(ZmqSocketKind.Publish, ports.Host, ports.ClientOutputs);
-            _workerInputs = Bind(ZmqSocketKind.Publish, ports.Host, ports.WorkerInputs);
-            var workerOutputs = Bind(ZmqSocketKind.Subscribe, ports.Host, ports.WorkerOutputs);
-            workerOutputs.Subscribe([]);
-            _loop.Add(_clientInputs, message => Do(_broker.FromClient(message)));
-            _loop.Add(workerOutputs, message => Do(Broker.FromPublisher(message)));
+            _clientInputSocket = Bind(ZmqSocketType.Router, ports.Host, ports.ClientInputPort);
+            ClientInputEndpoint = _clientInputSocket.GetLastEndpoint();
+            _clientOutputSocket = Bind(ZmqSocketType.Publisher, ports.Host, ports.ClientOutputPort);
+            _workerInputSocket = Bind(ZmqSocketType.Publisher, ports.Host, ports.WorkerInputPort);
+            var workerOutputSocket = Bind(ZmqSocketType.Subscriber, ports.Host, ports.WorkerOutputPort);
+            workerOutputSocket.Subscribe([]);
+            _loop.Add(_clientInputSocket, message => ExecuteEffects(_broker.HandleClientMessage(message)));
+            _loop.Add(workerOutputSocket, message => ExecuteEffects(Broker.HandleWorkerMessage(message)));
         }
         catch
         {
@@ -55,10 +55,10 @@ internal sealed class BrokerHost : IDisposable
         }
     }
 
-    public string ClientInputs { get; }
+    public string ClientInputEndpoint { get; }
 
     /// <summary>Runs until <see cref="Stop"/>.</summary>
-    public void Run() => _loop.Run(static () => { }, static () => Instant.Forever);
+    public void Run() => _loop.Run(static () => { }, static () => Instant.DistantFuture);
 
     /// <summary>Ends it soon. Any thread may.</summary>
     public void Stop() => _loop.Stop();
@@ -69,13 +69,13 @@ internal sealed class BrokerHost : IDisposable
         _loop.Dispose();
     }
 
-    private ZmqSocket Bind(ZmqSocketKind kind, string host, int port)
+    private ZmqSocket Bind(ZmqSocketType type, string host, int port)
     {
-        var socket = new ZmqSocket(_loop.Context, kind);
+        var socket = new ZmqSocket(_loop.Context, type);
         _sockets.Add(socket);
         try
         {
-            socket.Bind(ZmqEndpoint.Tcp(host, port));
+            socket.Bind(ZmqEndpoint.ForTcp(host, port));
             return socket;
         }
         catch (ZmqException failure)
@@ -86,29 +86,29 @@ internal sealed class BrokerHost : IDisposable
         }
     }
 
-    private void Do(IEnumerable<BrokerEffect> effects)
+    private void ExecuteEffects(IEnumerable<BrokerEffect> effects)
     {
         foreach (var effect in effects)
         {
-            Do(effect);
+            ExecuteEffect(effect);
         }
     }
 
-    private void Do(BrokerEffect effect)
+    private void ExecuteEffect(BrokerEffect effect)
     {
         switch (effect)
         {
-            case BrokerEffect.ToClient(var frames):
-                _clientInputs.TrySend(frames);
+            case BrokerEffect.ReplyToClient(var frames):
+                _clientInputSocket.TrySend(frames);
                 break;
-            case BrokerEffect.ToClients(var text):
-                _clientOutputs.TrySend(text);
+            case BrokerEffect.PublishToClients(var text):
+                _clientOutputSocket.TrySend(text);
                 break;
-            case BrokerEffect.ToWorkers(var line):
-                _workerInputs.TrySend(line);
+            case BrokerEffect.PublishToWorkers(var line):
+                _workerInputSocket.TrySend(line);
                 break;
-            case BrokerEffect.Say(var line):
-                _say(line);
+            case BrokerEffect.PrintLine(var line):
+                _print(line);
                 break;
         }
     }

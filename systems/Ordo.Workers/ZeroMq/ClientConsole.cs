@@ -5,45 +5,45 @@ namespace Ordo.Workers.ZeroMq;
 internal sealed class ClientConsole(TextWriter output, bool isTerminal)
 {
     private const string Prompt = "> ";
-    private const string WipeLine = "\r\e[K";
+    private const string EraseLineSequence = "\r\e[K";
 
-    private bool _isPrompting;
+    private bool _isPromptVisible;
 
     /// <summary>Shows the prompt, unless it stands there already.</summary>
-    public void Ask()
+    public void ShowPrompt()
     {
-        if (!_isPrompting)
+        if (!_isPromptVisible)
         {
-            _isPrompting = true;
+            _isPromptVisible = true;
             output.Write(Prompt);
             output.Flush();
         }
     }
 
     /// <summary>The user ended the line; in a terminal that is seen.</summary>
-    public void Answered()
+    public void OnLineEntered()
     {
         if (isTerminal)
         {
-            _isPrompting = false;
+            _isPromptVisible = false;
         }
     }
 
     /// <summary>Shows a text on a line of its own, and the prompt again.</summary>
-    public void Show(string text)
+    public void WriteLine(string text)
     {
-        End();
+        ClearPrompt();
         output.WriteLine(text);
-        Ask();
+        ShowPrompt();
     }
 
     /// <summary>Leaves the cursor at the beginning of a line.</summary>
-    public void End()
+    public void ClearPrompt()
     {
-        if (_isPrompting)
+        if (_isPromptVisible)
         {
-            _isPrompting = false;
-            output.Write(isTerminal ? WipeLine : "\n");
+            _isPromptVisible = false;
+            output.Write(isTerminal ? EraseLineSequence : "\n");
             output.Flush();
         }
     }

@@ -12,116 +12,120 @@ namespace Ordo.Workers.ZeroMq;
 internal sealed class ZmqConnection : IDisposable
 {
     /// <summary>After so long without a connection, which takes milliseconds, the user is told.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan DisconnectWarningDelay = TimeSpan.FromSeconds(1);
 
     /// <summary>After so long libzmq has tried again five times, unless it gave up or nobody listens there.</summary>
-    private static readonly TimeSpan RetryWait = TimeSpan.FromMilliseconds(5 * ZmqLimits.LongestReconnectPauseMs);
+    private static readonly TimeSpan RecreateSocketDelay = TimeSpan.FromMilliseconds(
+        5 * ZmqLimits.MaxReconnectIntervalMs
+    );
 
-    private readonly ZmqLoop _loop;
+    private readonly ZmqEventLoop _loop;
     private readonly string _endpoint;
-    private readonly Func<ZmqSocket> _newSocket;
-    private readonly Action<string> _tell;
-    private readonly ZmqSource _events;
-    private ZmqConnectionWatch _watch;
-    private Instant _renewAt = Instant.Forever;
-    private Instant _complainAt;
-    private bool _hasComplained;
+    private readonly Func<ZmqSocket> _createSocket;
+    private readonly Action<string> _log;
+    private readonly ZmqPollSource _monitorSource;
+    private ZmqSocketMonitor _monitor;
+    private Instant _recreateSocketAt = Instant.DistantFuture;
+    private Instant _warnAt;
+    private bool _hasWarned;
 
     /// <summary>Connects, or waits for somebody who listens there.</summary>
-    /// <param name="newSocket">Makes a socket with all its options; it is not connected yet.</param>
-    /// <param name="tell">Gets a line for the user when nobody answers for long, and when somebody does again.</param>
+    /// <param name="createSocket">Makes a socket with all its options; it is not connected yet.</param>
+    /// <param name="log">Gets a line for the user when nobody answers for long, and when somebody does again.</param>
     public ZmqConnection(
-        ZmqLoop loop,
+        ZmqEventLoop loop,
         string endpoint,
-        Func<ZmqSocket> newSocket,
-        Action<byte[][]> receive,
-        Action<string> tell
+        Func<ZmqSocket> createSocket,
+        Action<byte[][]> onMessage,
+        Action<string> log
     )
     {
-        (_loop, _endpoint, _newSocket, _tell) = (loop, endpoint, newSocket, tell);
-        _complainAt = loop.Now + Patience;
-        var socket = Connect(out _watch);
-        _events = loop.Add(_watch.Socket, Hear); // Before the messages: an answer comes over a connection that stands.
-        Source = loop.Add(socket, receive);
+        (_loop, _endpoint, _createSocket, _log) = (loop, endpoint, createSocket, log);
+        _warnAt = loop.Now + DisconnectWarningDelay;
+        var socket = Connect(out _monitor);
+        _monitorSource = loop.Add(_monitor.Socket, HandleMonitorEvent); // Before the messages: an answer comes over a connection that stands.
+        PollSource = loop.Add(socket, onMessage);
     }
 
     /// <summary>What the loop waits for. Its socket is another one after it was renewed.</summary>
-    public ZmqSource Source { get; }
+    public ZmqPollSource PollSource { get; }
 
     /// <summary>Since when the connection stands, which tells it from the one before; null while it does not.</summary>
-    public Instant? UpSince { get; private set; }
+    public Instant? ConnectedSince { get; private set; }
 
     /// <summary>When <see cref="Tick"/> is due.</summary>
-    public Instant Due => Source.IsPaused ? _complainAt : Instant.Min(_renewAt, _complainAt);
+    public Instant NextDeadline => PollSource.IsPaused ? _warnAt : Instant.Min(_recreateSocketAt, _warnAt);
 
     public void Tick()
     {
-        if (_loop.Now >= _renewAt && !Source.IsPaused) // What waits at a paused socket would be lost with it.
+        if (_loop.Now >= _recreateSocketAt && !PollSource.IsPaused) // What waits at a paused socket would be lost with it.
         {
-            Renew();
+            RecreateSocket();
         }
 
-        if (_loop.Now >= _complainAt)
+        if (_loop.Now >= _warnAt)
         {
-            (_complainAt, _hasComplained) = (Instant.Forever, true);
-            _tell($"no broker answers at {_endpoint}; it is tried again and again.");
+            (_warnAt, _hasWarned) = (Instant.DistantFuture, true);
+            _log($"no broker answers at {_endpoint}; it is tried again and again.");
         }
     }
 
     public void Dispose()
     {
-        _watch.Dispose();
-        Source.Socket.Dispose();
+        _monitor.Dispose();
+        PollSource.Socket.Dispose();
     }
 
     /// <summary>Gives the socket up and makes another. What came over the old one is received still.</summary>
-    private void Renew()
+    private void RecreateSocket()
     {
-        _renewAt = Instant.Forever;
-        Change(isUp: false);
+        _recreateSocketAt = Instant.DistantFuture;
+        SetConnected(isConnected: false);
         for (
             var count = 0;
-            count < ZmqLimits.Messages && !Source.IsPaused && Source.Socket.TryReceive() is { } message;
+            count < ZmqLimits.HighWaterMark && !PollSource.IsPaused && PollSource.Socket.TryReceive() is { } message;
             count++
         )
         {
-            Source.Receive(message);
+            PollSource.OnMessage(message);
         }
 
         Dispose();
-        Source.Socket = Connect(out _watch);
-        _events.Socket = _watch.Socket;
+        PollSource.Socket = Connect(out _monitor);
+        _monitorSource.Socket = _monitor.Socket;
     }
 
-    private ZmqSocket Connect(out ZmqConnectionWatch watch)
+    private ZmqSocket Connect(out ZmqSocketMonitor monitor)
     {
-        var socket = _newSocket();
-        watch = new ZmqConnectionWatch(_loop.Context, socket);
-        socket.Set(ZmqOption.LongestReconnectPause, ZmqLimits.LongestReconnectPauseMs);
+        var socket = _createSocket();
+        monitor = new ZmqSocketMonitor(_loop.Context, socket);
+        socket.SetOption(ZmqSocketOption.MaxReconnectInterval, ZmqLimits.MaxReconnectIntervalMs);
         socket.Connect(_endpoint);
         return socket;
     }
 
-    private void Hear(byte[][] message)
+    private void HandleMonitorEvent(byte[][] message)
     {
-        var isUp = ZmqConnectionWatch.IsUp(message);
-        _renewAt = isUp ? Instant.Forever : Instant.Min(_renewAt, _loop.Now + RetryWait);
-        Change(isUp);
+        var isConnected = ZmqSocketMonitor.IsConnectedEvent(message);
+        _recreateSocketAt = isConnected
+            ? Instant.DistantFuture
+            : Instant.Min(_recreateSocketAt, _loop.Now + RecreateSocketDelay);
+        SetConnected(isConnected);
     }
 
-    private void Change(bool isUp)
+    private void SetConnected(bool isConnected)
     {
-        if (isUp == UpSince is not null)
+        if (isConnected == ConnectedSince is not null)
         {
             return;
         }
 
-        UpSince = isUp ? _loop.Now : null;
-        _complainAt = isUp || _hasComplained ? Instant.Forever : _loop.Now + Patience;
-        if (isUp && _hasComplained)
+        ConnectedSince = isConnected ? _loop.Now : null;
+        _warnAt = isConnected || _hasWarned ? Instant.DistantFuture : _loop.Now + DisconnectWarningDelay;
+        if (isConnected && _hasWarned)
         {
-            _hasComplained = false;
-            _tell($"{_endpoint} answers now.");
+            _hasWarned = false;
+            _log($"{_endpoint} answers now.");
         }
     }
 }

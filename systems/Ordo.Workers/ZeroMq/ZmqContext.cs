@@ -10,11 +10,11 @@ internal sealed class ZmqContext : SafeHandle
     public ZmqContext()
         : base(0, ownsHandle: true)
     {
-        LibzmqLibrary.Require();
-        SetHandle(Libzmq.NewContext());
+        LibzmqLoader.EnsureLoaded();
+        SetHandle(Libzmq.CreateContext());
         if (IsInvalid)
         {
-            throw ZmqException.Last("ZeroMQ does not start");
+            throw ZmqException.FromLastError("ZeroMQ does not start");
         }
     }
 
@@ -22,9 +22,9 @@ internal sealed class ZmqContext : SafeHandle
 
     protected override bool ReleaseHandle()
     {
-        while (Libzmq.EndContext(handle) != 0)
+        while (Libzmq.TerminateContext(handle) != 0)
         {
-            if (Marshal.GetLastPInvokeError() != ZmqException.Interrupted)
+            if (Marshal.GetLastPInvokeError() != ZmqException.InterruptedErrno)
             {
                 return false;
             }

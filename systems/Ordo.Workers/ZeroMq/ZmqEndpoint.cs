@@ -4,6 +4,6 @@ namespace Ordo.Workers.ZeroMq;
 internal static class ZmqEndpoint
 {
     /// <summary>One of TCP, an IPv6 address in brackets.</summary>
-    public static string Tcp(string host, int port) =>
+    public static string ForTcp(string host, int port) =>
         $"tcp://{(host.Contains(':', StringComparison.Ordinal) ? $"[{host}]" : host)}:{port}";
 }

@@ -4,24 +4,24 @@ namespace Ordo.Workers.ZeroMq;
 internal static class ZmqLimits
 {
     /// <summary>
-    /// Holds a number of some ten thousand digits; <see cref="Messages"/> of them for a slow subscriber cost 64 MB.
+    /// Holds a number of some ten thousand digits; <see cref="HighWaterMark"/> of them for a slow subscriber cost 64 MB.
     /// </summary>
-    public const int FrameBytes = 64 * 1024;
+    public const int MaxFrameBytes = 64 * 1024;
 
     /// <summary>
     /// How many frames of a message are looked at: the longest one of ours has ten, and more make no sense.
     /// </summary>
-    public const int Frames = 32;
+    public const int MaxFramesPerMessage = 32;
 
     /// <summary>
     /// How many messages wait for one peer, each way (libzmq's own default); a publisher drops the rest.
     /// </summary>
-    public const int Messages = 1000;
+    public const int HighWaterMark = 1000;
 
     /// <summary>
     /// libzmq begins with 100 ms and doubles it; this is short, so that a broker that is back is noticed at once.
     /// </summary>
-    public const int LongestReconnectPauseMs = 500;
+    public const int MaxReconnectIntervalMs = 500;
 
     /// <summary>
     /// When a silent connection is first asked: four packets a minute, and a dead one is noticed within half a minute.
@@ -37,5 +37,5 @@ internal static class ZmqLimits
     /// <summary>
     /// How long a worker that ends waits for its last message to go out: one round trip through a slow network.
     /// </summary>
-    public const int LastMessageMs = 300;
+    public const int LingerMs = 300;
 }

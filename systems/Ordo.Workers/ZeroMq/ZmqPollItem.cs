@@ -9,17 +9,17 @@ namespace Ordo.Workers.ZeroMq;
 internal struct ZmqPollItem
 {
     /// <summary>Something can be received.</summary>
-    public const short In = 1;
+    public const short PollIn = 1;
 
     /// <summary>Something can be sent.</summary>
-    public const short Out = 2;
+    public const short PollOut = 2;
 
     public nint Socket;
 
     /// <summary>A descriptor, of which none is used here.</summary>
-    public int Descriptor;
+    public int FileDescriptor;
 
-    public short Wanted;
+    public short RequestedEvents;
 
-    public short Come;
+    public short ReturnedEvents;
 }

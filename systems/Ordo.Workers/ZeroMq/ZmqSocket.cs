@@ -8,34 +8,34 @@ namespace Ordo.Workers.ZeroMq;
 /// </summary>
 internal sealed class ZmqSocket : SafeHandle
 {
-    private const int DoNotWait = 1;
-    private const int MoreFollows = 2;
+    private const int DontWaitFlag = 1;
+    private const int SendMoreFlag = 2;
 
     private readonly ZmqContext _context;
-    private readonly byte[] _frame = new byte[ZmqLimits.FrameBytes];
+    private readonly byte[] _frameBuffer = new byte[ZmqLimits.MaxFrameBytes];
 
     /// <summary>Makes one, with the limits of <see cref="ZmqLimits"/>.</summary>
-    public ZmqSocket(ZmqContext context, ZmqSocketKind kind)
+    public ZmqSocket(ZmqContext context, ZmqSocketType type)
         : base(0, ownsHandle: true)
     {
         _context = context;
-        SetHandle(Libzmq.NewSocket(context, kind));
+        SetHandle(Libzmq.CreateSocket(context, type));
         if (IsInvalid)
         {
-            throw ZmqException.Last("a socket");
+            throw ZmqException.FromLastError("a socket");
         }
 
         // A context that ended first would wait for ever for its socket.
-        var isHeld = false;
-        context.DangerousAddRef(ref isHeld);
-        Set(ZmqOption.Linger, 0);
-        Set(ZmqOption.SendLimit, ZmqLimits.Messages);
-        Set(ZmqOption.ReceiveLimit, ZmqLimits.Messages);
-        SetBytes(ZmqOption.LongestFrame, BitConverter.GetBytes((long)ZmqLimits.FrameBytes));
-        Set(ZmqOption.KeepAlive, 1);
-        Set(ZmqOption.KeepAliveIdle, ZmqLimits.KeepAliveIdleSeconds);
-        Set(ZmqOption.KeepAliveInterval, ZmqLimits.KeepAliveIntervalSeconds);
-        Set(ZmqOption.KeepAliveCount, ZmqLimits.KeepAliveCount);
+        var addedRef = false;
+        context.DangerousAddRef(ref addedRef);
+        SetOption(ZmqSocketOption.Linger, 0);
+        SetOption(ZmqSocketOption.SendHighWaterMark, ZmqLimits.HighWaterMark);
+        SetOption(ZmqSocketOption.ReceiveHighWaterMark, ZmqLimits.HighWaterMark);
+        SetOptionBytes(ZmqSocketOption.MaxMessageSize, BitConverter.GetBytes((long)ZmqLimits.MaxFrameBytes));
+        SetOption(ZmqSocketOption.KeepAlive, 1);
+        SetOption(ZmqSocketOption.KeepAliveIdle, ZmqLimits.KeepAliveIdleSeconds);
+        SetOption(ZmqSocketOption.KeepAliveInterval, ZmqLimits.KeepAliveIntervalSeconds);
+        SetOption(ZmqSocketOption.KeepAliveCount, ZmqLimits.KeepAliveCount);
     }
 
     public override bool IsInvalid => handle == 0;
@@ -44,33 +44,36 @@ internal sealed class ZmqSocket : SafeHandle
     /// <exception cref="ZmqException">The port is taken, or the host is none of this machine.</exception>
     public void Bind(string endpoint)
     {
-        Prepare(endpoint);
-        Check(Libzmq.Bind(this, endpoint), endpoint);
+        EnableIPv6IfNeeded(endpoint);
+        ThrowIfFailed(Libzmq.Bind(this, endpoint), endpoint);
     }
 
     /// <summary>Connects, now or as soon as somebody listens there, and again whenever the connection breaks.</summary>
     public void Connect(string endpoint)
     {
-        Prepare(endpoint);
-        Check(Libzmq.Connect(this, endpoint), endpoint);
+        EnableIPv6IfNeeded(endpoint);
+        ThrowIfFailed(Libzmq.Connect(this, endpoint), endpoint);
     }
 
-    public void Subscribe(ReadOnlySpan<byte> prefix) => SetBytes(ZmqOption.Subscribe, prefix);
+    public void Subscribe(ReadOnlySpan<byte> prefix) => SetOptionBytes(ZmqSocketOption.Subscribe, prefix);
 
     /// <summary>Sets an option that is a number of 32 bit.</summary>
-    public void Set(ZmqOption option, int value) => SetBytes(option, BitConverter.GetBytes(value));
+    public void SetOption(ZmqSocketOption option, int value) => SetOptionBytes(option, BitConverter.GetBytes(value));
 
-    public string LastEndpoint() => Encoding.UTF8.GetString(Get(ZmqOption.LastEndpoint, stackalloc byte[512])[..^1]);
+    public string GetLastEndpoint() =>
+        Encoding.UTF8.GetString(GetOption(ZmqSocketOption.LastEndpoint, stackalloc byte[512])[..^1]);
 
     /// <summary>Has an inproc endpoint of this process told of events of the connections.</summary>
-    public void Monitor(string endpoint, int events) => Check(Libzmq.Monitor(this, endpoint, events), endpoint);
+    public void StartMonitor(string endpoint, int events) =>
+        ThrowIfFailed(Libzmq.Monitor(this, endpoint, events), endpoint);
 
-    public void EndMonitor() => Check(Libzmq.Monitor(this, endpoint: null, events: 0), "the end of the monitor");
+    public void StopMonitor() =>
+        ThrowIfFailed(Libzmq.Monitor(this, endpoint: null, events: 0), "the end of the monitor");
 
-    public ZmqPollItem ToPollItem(short wanted) => new() { Socket = handle, Wanted = wanted };
+    public ZmqPollItem ToPollItem(short events) => new() { Socket = handle, RequestedEvents = events };
 
     /// <summary>Sends a message of one frame, or gives up at once.</summary>
-    public bool TrySend(ReadOnlySpan<byte> message) => TrySendFrame(message, DoNotWait);
+    public bool TrySend(ReadOnlySpan<byte> message) => TrySendFrame(message, DontWaitFlag);
 
     /// <summary>Sends a message, or gives up at once.</summary>
     /// <returns>
@@ -81,7 +84,7 @@ internal sealed class ZmqSocket : SafeHandle
         for (var index = 0; index < frames.Count; index++)
         {
             // Whoever takes the first frame takes all of them.
-            if (!TrySendFrame(frames[index], DoNotWait | (index < frames.Count - 1 ? MoreFollows : 0)))
+            if (!TrySendFrame(frames[index], DontWaitFlag | (index < frames.Count - 1 ? SendMoreFlag : 0)))
             {
                 return false;
             }
@@ -93,8 +96,8 @@ internal sealed class ZmqSocket : SafeHandle
     /// <summary>Sends a message of one frame; waits until there is room for it.</summary>
     public void Send(ReadOnlySpan<byte> message) => TrySendFrame(message, flags: 0);
 
-    /// <summary>The next message, if one is there; of its frames the first <see cref="ZmqLimits.Frames"/>.</summary>
-    public byte[][]? TryReceive() => Receive(DoNotWait);
+    /// <summary>The next message, if one is there; of its frames the first <see cref="ZmqLimits.MaxFramesPerMessage"/>.</summary>
+    public byte[][]? TryReceive() => Receive(DontWaitFlag);
 
     /// <summary>The next message; waits for it.</summary>
     public byte[][] Receive() => Receive(flags: 0)!;
@@ -114,10 +117,10 @@ internal sealed class ZmqSocket : SafeHandle
         }
 
         var frames = new List<byte[]> { first };
-        while (HasMore())
+        while (HasMoreFrames())
         {
             var next = TryReceiveFrame(flags)!; // A message is there as a whole, or not at all.
-            if (frames.Count < ZmqLimits.Frames)
+            if (frames.Count < ZmqLimits.MaxFramesPerMessage)
             {
                 frames.Add(next);
             }
@@ -126,27 +129,28 @@ internal sealed class ZmqSocket : SafeHandle
         return [.. frames];
     }
 
-    private bool HasMore() => BitConverter.ToInt32(Get(ZmqOption.MoreToReceive, stackalloc byte[sizeof(int)])) != 0;
+    private bool HasMoreFrames() =>
+        BitConverter.ToInt32(GetOption(ZmqSocketOption.ReceiveMore, stackalloc byte[sizeof(int)])) != 0;
 
     private byte[]? TryReceiveFrame(int flags)
     {
         int length;
-        while ((length = Libzmq.Receive(this, _frame, (nuint)_frame.Length, flags)) < 0)
+        while ((length = Libzmq.Receive(this, _frameBuffer, (nuint)_frameBuffer.Length, flags)) < 0)
         {
-            if (IsNotNow("receive"))
+            if (WouldBlock("receive"))
             {
                 return null;
             }
         }
 
-        return _frame[..length];
+        return _frameBuffer[..length];
     }
 
     private bool TrySendFrame(ReadOnlySpan<byte> frame, int flags)
     {
         while (Libzmq.Send(this, frame, (nuint)frame.Length, flags) < 0)
         {
-            if (IsNotNow("send"))
+            if (WouldBlock("send"))
             {
                 return false;
             }
@@ -156,41 +160,45 @@ internal sealed class ZmqSocket : SafeHandle
     }
 
     /// <summary>Whether nothing can be done at this moment; after a signal it is to be tried again.</summary>
-    private static bool IsNotNow(string what)
+    private static bool WouldBlock(string operation)
     {
         var error = Marshal.GetLastPInvokeError();
-        if (error != ZmqException.Interrupted && error != ZmqException.TryAgain && error != ZmqException.Unreachable)
+        if (
+            error != ZmqException.InterruptedErrno
+            && error != ZmqException.TryAgainErrno
+            && error != ZmqException.HostUnreachableErrno
+        )
         {
-            throw new ZmqException(what, error);
+            throw new ZmqException(operation, error);
         }
 
-        return error != ZmqException.Interrupted;
+        return error != ZmqException.InterruptedErrno;
     }
 
-    private void Prepare(string endpoint)
+    private void EnableIPv6IfNeeded(string endpoint)
     {
         if (endpoint.Contains('[', StringComparison.Ordinal))
         {
-            Set(ZmqOption.IPv6, 1);
+            SetOption(ZmqSocketOption.IPv6, 1);
         }
     }
 
-    private ReadOnlySpan<byte> Get(ZmqOption option, Span<byte> value)
+    private ReadOnlySpan<byte> GetOption(ZmqSocketOption option, Span<byte> value)
     {
         var length = (nuint)value.Length;
         return Libzmq.GetOption(this, option, value, ref length) < 0
-            ? throw ZmqException.Last($"{option}")
+            ? throw ZmqException.FromLastError($"{option}")
             : value[..(int)length];
     }
 
-    private void SetBytes(ZmqOption option, ReadOnlySpan<byte> value) =>
-        Check(Libzmq.SetOption(this, option, value, (nuint)value.Length), $"{option}");
+    private void SetOptionBytes(ZmqSocketOption option, ReadOnlySpan<byte> value) =>
+        ThrowIfFailed(Libzmq.SetOption(this, option, value, (nuint)value.Length), $"{option}");
 
-    private static void Check(int result, string what)
+    private static void ThrowIfFailed(int result, string operation)
     {
         if (result < 0)
         {
-            throw ZmqException.Last(what);
+            throw ZmqException.FromLastError(operation);
         }
     }
 }

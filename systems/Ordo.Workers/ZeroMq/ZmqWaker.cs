@@ -6,7 +6,7 @@ namespace Ordo.Workers.ZeroMq;
 internal sealed class ZmqWaker : IDisposable
 {
     private readonly Lock _gate = new();
-    private readonly ZmqSocket _teller;
+    private readonly ZmqSocket _signalSocket;
     private bool _isPending;
     private bool _isDisposed;
 
@@ -14,10 +14,10 @@ internal sealed class ZmqWaker : IDisposable
     public ZmqWaker(ZmqContext context)
     {
         var endpoint = $"inproc://wake-{Guid.NewGuid():N}";
-        Socket = new ZmqSocket(context, ZmqSocketKind.Pair);
+        Socket = new ZmqSocket(context, ZmqSocketType.Pair);
         Socket.Bind(endpoint);
-        _teller = new ZmqSocket(context, ZmqSocketKind.Pair);
-        _teller.Connect(endpoint);
+        _signalSocket = new ZmqSocket(context, ZmqSocketType.Pair);
+        _signalSocket.Connect(endpoint);
     }
 
     /// <summary>What the loop waits for, with its other sockets.</summary>
@@ -31,7 +31,7 @@ internal sealed class ZmqWaker : IDisposable
             if (!_isPending && !_isDisposed)
             {
                 _isPending = true;
-                _teller.TrySend(ReadOnlySpan<byte>.Empty);
+                _signalSocket.TrySend(ReadOnlySpan<byte>.Empty);
             }
         }
     }
@@ -54,7 +54,7 @@ internal sealed class ZmqWaker : IDisposable
         lock (_gate)
         {
             _isDisposed = true;
-            _teller.Dispose();
+            _signalSocket.Dispose();
             Socket.Dispose();
         }
     }

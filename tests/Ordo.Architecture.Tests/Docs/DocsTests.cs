@@ -6,7 +6,7 @@ namespace Ordo.Architecture.Tests.Docs;
 /// <summary>
 /// The pages say what is true. That their commands also work, the end-to-end tests show by running them.
 /// </summary>
-[Collection(Sandbox.Collection)]
+[Collection(ScriptSandbox.CollectionName)]
 public sealed class DocsTests
 {
     private static IReadOnlyList<string> Pages { get; } =
@@ -15,56 +15,59 @@ public sealed class DocsTests
             .GetFiles(Repository.Root, "*.md")
             .Select(page => Path.GetRelativePath(Repository.Root, page))
             .Order(StringComparer.Ordinal),
-        .. Repository.FilesBelow(["docs", "src", "systems", "tests", "tools"], "*.md"),
+        .. Repository.EnumerateFiles(["docs", "src", "systems", "tests", "tools"], "*.md"),
     ];
 
-    private static IEnumerable<string> Commands =>
+    private static IEnumerable<string> DocumentedCommands =>
         Repository
-            .FilesBelow(["docs/moving", "systems"], "*.md")
+            .EnumerateFiles(["docs/moving", "systems"], "*.md")
             .Concat(["README.md", "CONTRIBUTING.md", "docs/BENCHMARKS.md"])
-            .SelectMany(page => DocCommands.In(Read(page)));
+            .SelectMany(page => MarkdownParser.GetShellCommands(ReadPage(page)));
 
     [Fact]
-    public async Task Every_verb_that_the_pages_name_is_one_of_the_executables()
+    public async Task Every_documented_command_exists_in_the_CLI()
     {
-        var listed = DocCommands.VerbsListedBy(await HelpOfTheExecutable());
+        var listed = MarkdownParser.GetCommandNamesFromHelp(await GetCliHelpAsync());
         Assert.NotEmpty(listed);
-        var named = DocCommands.VerbsIn(Commands).ToList();
-        Assert.NotEmpty(named);
-        Assert.Empty(named.Except(listed));
+        var documented = MarkdownParser.GetOrdoCommandNames(DocumentedCommands).ToList();
+        Assert.NotEmpty(documented);
+        Assert.Empty(documented.Except(listed));
     }
 
     [Fact]
-    public void Every_link_leads_somewhere()
+    public void Every_relative_link_has_an_existing_target()
     {
-        var dead =
+        var broken =
             from page in Pages
-            from target in DocCommands.LinksIn(Read(page))
-            where !Leads(page, target)
+            from target in MarkdownParser.GetRelativeLinks(ReadPage(page))
+            where !LinkTargetExists(page, target)
             select $"{page} → {target}";
-        Assert.Empty(dead);
-        Assert.True(Leads("README.md", "CONTRIBUTING.md"));
-        Assert.False(Leads("README.md", "docs/NOWHERE.md"));
+        Assert.Empty(broken);
+        Assert.True(LinkTargetExists("README.md", "CONTRIBUTING.md"));
+        Assert.False(LinkTargetExists("README.md", "docs/NOWHERE.md"));
     }
 
     [Fact]
-    public void Every_test_that_a_page_names_is_in_the_linked_file()
+    public void Every_linked_test_is_declared_in_the_linked_file()
     {
         var links = Pages
-            .SelectMany(page => TestLinks.In(Read(page)), (page, link) => (Page: page, link.Method, link.Target))
+            .SelectMany(
+                page => TestLinkParser.FindLinks(ReadPage(page)),
+                (page, link) => (Page: page, link.Method, link.Target)
+            )
             .ToList();
         Assert.NotEmpty(links);
 
         var broken =
             from link in links
-            let file = Resolve(link.Page, link.Target)
-            where !File.Exists(file) || !TestLinks.IsDeclaredIn(File.ReadAllText(file), link.Method)
+            let file = ResolveLink(link.Page, link.Target)
+            where !File.Exists(file) || !TestLinkParser.IsDeclaredIn(File.ReadAllText(file), link.Method)
             select $"{link.Page}: {link.Method} is not in {link.Target}";
         Assert.Empty(broken);
     }
 
     [Fact]
-    public void Test_links_are_read_from_a_page_and_match_only_a_declaration()
+    public void Test_links_are_parsed_and_match_only_declarations()
     {
         const string page = """
             It survives ([`A_leader_is_replaced`](../tests/A.cs#L7)), says `Not_a_link`.
@@ -74,14 +77,14 @@ public sealed class DocsTests
                 public async Task A_leader_is_replaced() { }
                 // public void A_removed_test() { }
             """;
-        Assert.Equal([("A_leader_is_replaced", "../tests/A.cs")], TestLinks.In(page));
-        Assert.True(TestLinks.IsDeclaredIn(source, "A_leader_is_replaced"));
-        Assert.False(TestLinks.IsDeclaredIn(source, "A_leader"));
-        Assert.False(TestLinks.IsDeclaredIn(source, "A_removed_test"));
+        Assert.Equal([("A_leader_is_replaced", "../tests/A.cs")], TestLinkParser.FindLinks(page));
+        Assert.True(TestLinkParser.IsDeclaredIn(source, "A_leader_is_replaced"));
+        Assert.False(TestLinkParser.IsDeclaredIn(source, "A_leader"));
+        Assert.False(TestLinkParser.IsDeclaredIn(source, "A_removed_test"));
     }
 
     [Fact]
-    public void Commands_verbs_and_links_are_read_from_a_page()
+    public void Parses_shell_lines_command_names_and_links_from_Markdown()
     {
         const string page = """
             Text with `./ordo nothing`, [a page](docs/A.md#part), [a site](https://example.org) and [a place](#here).
@@ -102,13 +105,13 @@ public sealed class DocsTests
             "curl -d '' localhost:7410/v1/sequences/invoices/next",
             "(cd /tmp && ./ordo next invoices --count 5)",
         ];
-        Assert.Equal(commands, DocCommands.In(page));
-        Assert.Equal(["up", "next"], DocCommands.VerbsIn(commands));
-        Assert.Equal(["docs/A.md"], DocCommands.LinksIn(page));
+        Assert.Equal(commands, MarkdownParser.GetShellCommands(page));
+        Assert.Equal(["up", "next"], MarkdownParser.GetOrdoCommandNames(commands));
+        Assert.Equal(["docs/A.md"], MarkdownParser.GetRelativeLinks(page));
     }
 
     [Fact]
-    public void Verbs_are_read_from_the_executables_help()
+    public void Parses_command_names_from_help_output()
     {
         const string help = """
             Description:
@@ -127,25 +130,25 @@ public sealed class DocsTests
 
             More text
             """;
-        Assert.Equal(["up", "next", "seq"], DocCommands.VerbsListedBy(help));
-        Assert.Empty(DocCommands.VerbsListedBy(""));
+        Assert.Equal(["up", "next", "seq"], MarkdownParser.GetCommandNamesFromHelp(help));
+        Assert.Empty(MarkdownParser.GetCommandNamesFromHelp(""));
     }
 
-    private static string Read(string page) => File.ReadAllText(Repository.PathOf(page));
+    private static string ReadPage(string page) => File.ReadAllText(Repository.GetFullPath(page));
 
-    private static bool Leads(string page, string target) => Path.Exists(Resolve(page, target));
+    private static bool LinkTargetExists(string page, string target) => Path.Exists(ResolveLink(page, target));
 
-    private static string Resolve(string page, string target) =>
-        Path.GetFullPath(Path.Combine(Path.GetDirectoryName(Repository.PathOf(page))!, target));
+    private static string ResolveLink(string page, string target) =>
+        Path.GetFullPath(Path.Combine(Path.GetDirectoryName(Repository.GetFullPath(page))!, target));
 
-    private static async Task<string> HelpOfTheExecutable()
+    private static async Task<string> GetCliHelpAsync()
     {
-        var start = new ProcessStartInfo("dotnet", [Path.Combine(AppContext.BaseDirectory, "ordo.dll"), "--help"])
+        var startInfo = new ProcessStartInfo("dotnet", [Path.Combine(AppContext.BaseDirectory, "ordo.dll"), "--help"])
         {
             UseShellExecute = false,
             RedirectStandardOutput = true,
         };
-        using var process = Process.Start(start)!;
+        using var process = Process.Start(startInfo)!;
         var help = await process.StandardOutput.ReadToEndAsync(TestContext.Current.CancellationToken);
         await process.WaitForExitAsync(TestContext.Current.CancellationToken);
         return help;

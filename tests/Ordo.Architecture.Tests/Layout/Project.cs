@@ -14,46 +14,47 @@ internal sealed record Project(
     IReadOnlyList<string> RuntimeDependencies
 )
 {
-    private static readonly string[] Areas = ["docs", "samples", "src", "systems", "tests", "tools"];
+    private static readonly string[] TopLevelDirectories = ["docs", "samples", "src", "systems", "tests", "tools"];
 
     /// <summary>All projects in the repository, ordered by path.</summary>
-    public static IReadOnlyList<Project> All { get; } = [.. Repository.FilesBelow(Areas, "*.csproj").Select(Load)];
+    public static IReadOnlyList<Project> All { get; } =
+    [.. Repository.EnumerateFiles(TopLevelDirectories, "*.csproj").Select(Load)];
 
     /// <summary>The reference systems, without the project that they share.</summary>
-    public static IEnumerable<Project> Systems =>
-        All.Where(project => project is { Area: "systems", Name: not "Ordo.Systems" });
+    public static IEnumerable<Project> ReferenceSystems =>
+        All.Where(project => project is { TopLevelDirectory: "systems", Name: not "Ordo.Systems" });
 
     public string Name => System.IO.Path.GetFileNameWithoutExtension(Path);
 
     /// <summary>The top-level directory that contains the project, such as <c>src</c> or <c>tests</c>.</summary>
-    public string Area => Path.Split('/')[0];
+    public string TopLevelDirectory => Path.Split('/')[0];
 
     /// <summary>The directory of the project, relative to the root of the repository.</summary>
     public string Folder => Path[..Path.LastIndexOf('/')];
 
     private static Project Load(string path)
     {
-        var file = XDocument.Load(Repository.PathOf(path));
+        var file = XDocument.Load(Repository.GetFullPath(path));
         return new Project(
             path,
             IsPure: file.Descendants("Pure").Any(pure => pure.Value == "true"),
-            References: [.. Includes(file, "ProjectReference").SelectMany(ProjectNames)],
-            RuntimeDependencies: [.. Includes(file, "PackageReference"), .. Includes(file, "FrameworkReference")]
+            References: [.. GetIncludes(file, "ProjectReference").SelectMany(ResolveProjectNames)],
+            RuntimeDependencies: [.. GetIncludes(file, "PackageReference"), .. GetIncludes(file, "FrameworkReference")]
         );
     }
 
     /// <summary>
     /// Returns the projects that one reference names. The only wildcard in use stands for all reference systems.
     /// </summary>
-    private static IEnumerable<string> ProjectNames(string include)
+    private static IEnumerable<string> ResolveProjectNames(string include)
     {
         string[] files = include.EndsWith("/systems/*/*.csproj", StringComparison.Ordinal)
-            ? [.. Repository.FilesBelow(["systems"], "*.csproj")]
+            ? [.. Repository.EnumerateFiles(["systems"], "*.csproj")]
             : [include];
         return files.Select(file => System.IO.Path.GetFileNameWithoutExtension(file));
     }
 
-    private static IEnumerable<string> Includes(XDocument file, string item) =>
+    private static IEnumerable<string> GetIncludes(XDocument file, string item) =>
         file.Descendants(item)
             .Where(element => item == "ProjectReference" || element.Attribute("PrivateAssets")?.Value != "all")
             .Select(element => element.Attribute("Include")!.Value);

@@ -6,35 +6,35 @@ namespace Ordo.Architecture.Tests.Layout;
 public sealed class ProjectReferenceTests
 {
     /// <summary>The projects that do no I/O and have no threads, no clock and no unseeded randomness.</summary>
-    private static readonly string[] Pure = ["Ordo.Primitives", "Ordo.Raft", "Ordo.StateMachine"];
+    private static readonly string[] PureProjects = ["Ordo.Primitives", "Ordo.Raft", "Ordo.StateMachine"];
 
     /// <summary>A whole member, without the event loop and the network that host it.</summary>
-    private static readonly string[] Core = [.. Pure, "Ordo.Storage", "Ordo.Replication"];
+    private static readonly string[] CoreProjects = [.. PureProjects, "Ordo.Storage", "Ordo.Replication"];
 
-    private static readonly Dictionary<string, string[]> Libraries = new()
+    private static readonly Dictionary<string, string[]> AllowedLibraryReferences = new()
     {
         ["Ordo.Primitives"] = [],
         ["Ordo.Raft"] = ["Ordo.Primitives"],
         ["Ordo.StateMachine"] = ["Ordo.Primitives"],
         ["Ordo.Storage"] = ["Ordo.Primitives"],
-        ["Ordo.Replication"] = [.. Pure, "Ordo.Storage"],
+        ["Ordo.Replication"] = [.. PureProjects, "Ordo.Storage"],
         ["Ordo.Protocol"] = [],
         ["Ordo.Client"] = ["Ordo.Protocol"],
-        ["Ordo.Server"] = [.. Core, "Ordo.Protocol", "Ordo.Client"],
-        ["Ordo.Testing"] = [.. Core, "Ordo.Client", "Ordo.Server"],
+        ["Ordo.Server"] = [.. CoreProjects, "Ordo.Protocol", "Ordo.Client"],
+        ["Ordo.Testing"] = [.. CoreProjects, "Ordo.Client", "Ordo.Server"],
         ["Ordo.CommandLine"] = ["Ordo.Primitives"],
     };
 
-    private static IEnumerable<string> AllowedReferences(Project project) =>
-        project.Area switch
+    private static IEnumerable<string> GetAllowedReferences(Project project) =>
+        project.TopLevelDirectory switch
         {
             "src" when project.Name == "Ordo.Cli" =>
             [
-                .. Libraries.Keys,
+                .. AllowedLibraryReferences.Keys,
                 "Ordo.Systems",
-                .. Project.Systems.Select(system => system.Name),
+                .. Project.ReferenceSystems.Select(system => system.Name),
             ],
-            "src" => Libraries.GetValueOrDefault(project.Name, []),
+            "src" => AllowedLibraryReferences.GetValueOrDefault(project.Name, []),
             "systems" =>
             [
                 "Ordo.Primitives",
@@ -45,7 +45,7 @@ public sealed class ProjectReferenceTests
                 "Ordo.Server",
                 "Ordo.Systems",
             ],
-            "tools" when project.Name is "Ordo.Simulation" or "Ordo.Lab" => [.. Core, "Ordo.Simulation"],
+            "tools" when project.Name is "Ordo.Simulation" or "Ordo.Lab" => [.. CoreProjects, "Ordo.Simulation"],
             "samples" or "docs" => ["Ordo.Client", "Ordo.Server"],
             // Tests and the other tools may use anything except another test project.
             _ => Project
@@ -57,7 +57,7 @@ public sealed class ProjectReferenceTests
     public void Every_project_reference_is_allowed()
     {
         Assert.NotEmpty(Project.All.SelectMany(project => project.References));
-        Assert.Empty(Project.All.SelectMany(ForbiddenReferences));
+        Assert.Empty(Project.All.SelectMany(FindForbiddenReferences));
     }
 
     [Theory]
@@ -67,17 +67,17 @@ public sealed class ProjectReferenceTests
     [InlineData("src/Ordo.Cli/Ordo.Cli.csproj", "Ordo.Simulator")]
     [InlineData("systems/Ordo.Chord/Ordo.Chord.csproj", "Ordo.Replication")]
     [InlineData("tests/Ordo.Server.Tests/Ordo.Server.Tests.csproj", "Ordo.Core.Tests")]
-    public void A_forbidden_reference_is_found(string path, string reference)
+    public void Detects_a_forbidden_reference(string path, string reference)
     {
         var project = new Project(path, IsPure: false, References: [reference], RuntimeDependencies: []);
-        Assert.Single(ForbiddenReferences(project));
+        Assert.Single(FindForbiddenReferences(project));
     }
 
     [Fact]
-    public void The_pure_projects_are_marked_as_pure_and_have_no_runtime_dependency()
+    public void Pure_projects_are_marked_and_have_no_runtime_dependencies()
     {
         var marked = Project.All.Where(project => project.IsPure).ToList();
-        Assert.Equal(Pure, marked.Select(project => project.Name));
+        Assert.Equal(PureProjects, marked.Select(project => project.Name));
         Assert.Empty(marked.SelectMany(project => project.RuntimeDependencies));
     }
 
@@ -85,7 +85,10 @@ public sealed class ProjectReferenceTests
     public void Only_the_packages_that_users_need_are_published()
     {
         var published = Project.All.Where(project =>
-            XDocument.Load(Repository.PathOf(project.Path)).Descendants("IsPackable").Any(flag => flag.Value == "true")
+            XDocument
+                .Load(Repository.GetFullPath(project.Path))
+                .Descendants("IsPackable")
+                .Any(flag => flag.Value == "true")
         );
         Assert.Equal(
             ["Ordo.Client", "Ordo.Protocol", "Ordo.Server", "Ordo.Testing"],
@@ -95,15 +98,15 @@ public sealed class ProjectReferenceTests
 
     /// <summary>The tests of a project that is missing from the solution would never run.</summary>
     [Fact]
-    public void The_solution_lists_every_project()
+    public void Solution_lists_every_project()
     {
-        var solution = XDocument.Load(Repository.PathOf("Ordo.slnx"));
+        var solution = XDocument.Load(Repository.GetFullPath("Ordo.slnx"));
         var listed = solution.Descendants("Project").Select(project => project.Attribute("Path")!.Value);
         Assert.Equal(Project.All.Select(project => project.Path), listed.Order(StringComparer.Ordinal));
     }
 
-    private static IEnumerable<string> ForbiddenReferences(Project project) =>
+    private static IEnumerable<string> FindForbiddenReferences(Project project) =>
         project
-            .References.Except(AllowedReferences(project))
+            .References.Except(GetAllowedReferences(project))
             .Select(name => $"{project.Name} must not reference {name}.");
 }

@@ -8,21 +8,21 @@ public sealed class ClientRuntimeTests
     [Theory]
     [InlineData("Ordo.Client")]
     [InlineData("Ordo.Protocol")]
-    public void A_program_with_the_client_needs_the_plain_runtime_only(string project)
+    public void Client_does_not_depend_on_AspNetCore(string project)
     {
         // The file is written by the build for exactly this look (src/Ordo.Client/Ordo.Client.csproj): a library has
         // none of its own.
-        Assert.Equal(["Microsoft.NETCore.App"], FrameworksOf("Ordo.Client"));
-        var assemblies = TypeReferences.OfProject(project).Assemblies;
+        Assert.Equal(["Microsoft.NETCore.App"], GetFrameworks("Ordo.Client"));
+        var assemblies = ExternalReferences.FromProject(project).Assemblies;
         Assert.NotEmpty(assemblies);
         Assert.DoesNotContain(assemblies, name => name.StartsWith("Microsoft.AspNetCore", StringComparison.Ordinal));
     }
 
     [Fact]
-    public void A_server_project_does_need_more() =>
-        Assert.Contains("Microsoft.AspNetCore.App", FrameworksOf("Ordo.Architecture.Tests"));
+    public void Detects_an_AspNetCore_framework_reference() =>
+        Assert.Contains("Microsoft.AspNetCore.App", GetFrameworks("Ordo.Architecture.Tests"));
 
-    private static string[] FrameworksOf(string project)
+    private static string[] GetFrameworks(string project)
     {
         var folder = Path.GetDirectoryName(AppContext.BaseDirectory.TrimEnd(Path.DirectorySeparatorChar))!;
         var file = Path.Combine(
@@ -34,8 +34,8 @@ public sealed class ClientRuntimeTests
         );
         using var json = JsonDocument.Parse(File.ReadAllText(file));
         var options = json.RootElement.GetProperty("runtimeOptions");
-        return options.TryGetProperty("frameworks", out var several)
-            ? [.. several.EnumerateArray().Select(framework => framework.GetProperty("name").GetString()!)]
+        return options.TryGetProperty("frameworks", out var frameworks)
+            ? [.. frameworks.EnumerateArray().Select(framework => framework.GetProperty("name").GetString()!)]
             : [options.GetProperty("framework").GetProperty("name").GetString()!];
     }
 }

@@ -32,24 +32,25 @@ internal static class PurityRules
     ];
 
     /// <summary>What an assembly takes that a pure one must not; nothing when it is pure.</summary>
-    public static IEnumerable<string> Violations(TypeReferences references)
+    public static IEnumerable<string> FindViolations(ExternalReferences references)
     {
         var assemblies = references.Assemblies.Where(name =>
             !name.StartsWith("System", StringComparison.Ordinal) && !name.StartsWith("Ordo.", StringComparison.Ordinal)
         );
         var types = references.Types.Where(type =>
-            BannedNamespaces.Any(name => IsOrIsIn(type, name)) || BannedTypes.Contains(type)
+            BannedNamespaces.Any(name => IsSameOrNested(type, name)) || BannedTypes.Contains(type)
         );
 
         // The compiler writes the current thread's number into each iterator; everything else of Environment is
         // configuration.
         var members = references.Members.Where(member =>
-            (IsOrIsIn(member, "System.Environment") && member != "System.Environment.get_CurrentManagedThreadId")
+            (IsSameOrNested(member, "System.Environment") && member != "System.Environment.get_CurrentManagedThreadId")
             || member == "System.Guid.NewGuid"
         );
         return assemblies.Concat(types).Concat(members);
     }
 
-    private static bool IsOrIsIn(string name, string space) =>
-        name.StartsWith(space, StringComparison.Ordinal) && (name.Length == space.Length || name[space.Length] == '.');
+    private static bool IsSameOrNested(string name, string parent) =>
+        name.StartsWith(parent, StringComparison.Ordinal)
+        && (name.Length == parent.Length || name[parent.Length] == '.');
 }

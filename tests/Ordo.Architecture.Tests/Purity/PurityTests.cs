@@ -10,26 +10,28 @@ public sealed class PurityTests
 
     [Theory]
     [MemberData(nameof(PureProjects))]
-    public void A_pure_assembly_takes_no_disk_network_thread_clock_or_chance(string project)
+    public void Pure_assembly_uses_no_IO_threads_clock_or_randomness(string project)
     {
-        Assert.Empty(PurityRules.Violations(TypeReferences.OfProject(project)));
+        Assert.Empty(PurityRules.FindViolations(ExternalReferences.FromProject(project)));
     }
 
     [Fact]
-    public void An_assembly_that_takes_what_is_banned_is_found()
+    public void Detects_banned_types_and_assemblies()
     {
         // This very assembly reads files, starts processes and waits for them.
-        var found = PurityRules.Violations(TypeReferences.OfFile(typeof(PurityTests).Assembly.Location)).ToList();
-        Assert.Contains("System.IO.File", found);
-        Assert.Contains("System.Threading.Tasks.Task", found);
-        Assert.Contains("System.Diagnostics.Process", found);
-        Assert.Contains("xunit.v3.core", found);
+        var violations = PurityRules
+            .FindViolations(ExternalReferences.FromFile(typeof(PurityTests).Assembly.Location))
+            .ToList();
+        Assert.Contains("System.IO.File", violations);
+        Assert.Contains("System.Threading.Tasks.Task", violations);
+        Assert.Contains("System.Diagnostics.Process", violations);
+        Assert.Contains("xunit.v3.core", violations);
     }
 
     [Fact]
-    public void A_banned_member_of_an_allowed_type_is_found()
+    public void Detects_a_banned_member_of_an_allowed_type()
     {
-        var references = new TypeReferences(
+        var references = new ExternalReferences(
             ["System.Runtime", "Ordo.Primitives", "Spectre.Console"],
             ["System.Guid", "System.Environment", "System.Threading.Channels.Channel", "System.Threadings"],
             [
@@ -45,7 +47,7 @@ public sealed class PurityTests
                 "System.Guid.NewGuid",
                 "System.Environment.get_TickCount64",
             ],
-            PurityRules.Violations(references)
+            PurityRules.FindViolations(references)
         );
     }
 }

@@ -7,13 +7,13 @@ namespace Ordo.Architecture.Tests.Scripts;
 /// each rule of the script shows in milliseconds, and what a build does with the real compiler is left to the
 /// end-to-end tests.
 /// </summary>
-[Collection(Sandbox.Collection)]
+[Collection(ScriptSandbox.CollectionName)]
 [Tier(TestTier.Integration)]
 public sealed class OrdoScriptTests : IDisposable
 {
-    private const string Source = "src/Ordo.Cli/Program.cs";
+    private const string SourcePath = "src/Ordo.Cli/Program.cs";
 
-    private const string Dotnet = """
+    private const string FakeDotnetScript = """
         echo "$*" >> "$FAKE_LOG"
         if grep -q broken src/Ordo.Cli/Program.cs; then
           echo 'src/Ordo.Cli/Program.cs(1,1): error CS0001: it is broken'
@@ -26,67 +26,68 @@ public sealed class OrdoScriptTests : IDisposable
         chmod +x "$2/ordo"
         """;
 
-    private const string Program = """
+    private const string FakeProgramScript = """
         #!/usr/bin/env bash
         echo "$PWD|$*|$FAKE_WORD|$(cat)|$$"
         exit "${FAKE_CODE:-0}"
         """;
 
-    private readonly Sandbox _sandbox = new("ordo");
+    private readonly ScriptSandbox _sandbox = new("ordo");
 
     public OrdoScriptTests()
     {
-        _sandbox.WriteProgram("bin/dotnet", Dotnet);
-        _sandbox.Write(Source, Program);
-        _sandbox.Write("src/Ordo.Cli/Other.cs", "other");
-        _sandbox.Write("Directory.Build.props", "<Project />");
-        _sandbox.Environment["FAKE_LOG"] = _sandbox.PathOf("log");
-        _sandbox.Environment["PATH"] = $"{_sandbox.PathOf("bin")}:{Environment.GetEnvironmentVariable("PATH")}";
+        _sandbox.WriteBashScript("bin/dotnet", FakeDotnetScript);
+        _sandbox.WriteFile(SourcePath, FakeProgramScript);
+        _sandbox.WriteFile("src/Ordo.Cli/Other.cs", "other");
+        _sandbox.WriteFile("Directory.Build.props", "<Project />");
+        _sandbox.Environment["FAKE_LOG"] = _sandbox.GetFullPath("log");
+        _sandbox.Environment["PATH"] = $"{_sandbox.GetFullPath("bin")}:{Environment.GetEnvironmentVariable("PATH")}";
     }
 
-    private int Builds =>
-        File.ReadAllLines(_sandbox.PathOf("log")).Count(line => line.StartsWith("publish ", StringComparison.Ordinal));
+    private int BuildCount =>
+        File.ReadAllLines(_sandbox.GetFullPath("log"))
+            .Count(line => line.StartsWith("publish ", StringComparison.Ordinal));
 
     private IEnumerable<string> BuildFolders =>
         Directory
-            .GetDirectories(_sandbox.PathOf("artifacts/run"), "build-*")
+            .GetDirectories(_sandbox.GetFullPath("artifacts/run"), "build-*")
             .Select(folder => Path.GetFileName(folder))
             .Order(StringComparer.Ordinal);
 
     public void Dispose() => _sandbox.Dispose();
 
     [Fact]
-    public async Task It_builds_once_and_then_says_nothing_of_its_own()
+    public async Task Builds_on_the_first_run_and_adds_no_output_on_the_second()
     {
-        var first = await _sandbox.Run("next");
+        var first = await _sandbox.RunAsync("next");
         Assert.Equal(0, first.ExitCode);
         Assert.StartsWith($"{_sandbox.Root}|next||", first.Output, StringComparison.Ordinal);
         Assert.StartsWith("ordo: building", first.Error, StringComparison.Ordinal);
 
-        var second = await _sandbox.Run("next");
+        var second = await _sandbox.RunAsync("next");
         Assert.Equal("", second.Error);
         Assert.Single(second.Output.TrimEnd().Split('\n'));
-        Assert.Equal(1, Builds);
+        Assert.Equal(1, BuildCount);
     }
 
     [Fact]
-    public async Task Folder_arguments_environment_input_exit_code_and_process_are_the_programs_own()
+    public async Task Preserves_directory_arguments_environment_stdin_exit_code_and_pid()
     {
-        await _sandbox.Run();
-        var elsewhere = Directory.CreateDirectory(_sandbox.PathOf("else where")).FullName;
-        var link = File.CreateSymbolicLink(Path.Combine(elsewhere, "linked"), "../ordo").FullName;
+        await _sandbox.RunAsync();
+        var otherDirectory = Directory.CreateDirectory(_sandbox.GetFullPath("else where")).FullName;
+        var link = File.CreateSymbolicLink(Path.Combine(otherDirectory, "linked"), "../ordo").FullName;
         (_sandbox.Environment["FAKE_WORD"], _sandbox.Environment["FAKE_CODE"]) = ("word", "42");
 
-        foreach (var path in new[] { _sandbox.PathOf("ordo"), link })
+        foreach (var path in new[] { _sandbox.GetFullPath("ordo"), link })
         {
-            var process = _sandbox.Start(path, elsewhere, "next", "a  b", "--count");
+            var process = _sandbox.Start(path, otherDirectory, "next", "a  b", "--count");
             var id = process.Id;
             await process.StandardInput.WriteAsync("typed");
-            var outcome = await Sandbox.End(process);
-            Assert.Equal(new Outcome(42, $"{elsewhere}|next a  b --count|word|typed|{id}\n", ""), outcome);
+            var result = await ScriptSandbox.WaitForResultAsync(process);
+            Assert.Equal(new ScriptResult(42, $"{otherDirectory}|next a  b --count|word|typed|{id}\n", ""), result);
         }
 
-        Assert.Equal(1, Builds);
+        Assert.Equal(1, BuildCount);
     }
 
     [Theory]
@@ -99,92 +100,92 @@ public sealed class OrdoScriptTests : IDisposable
     [InlineData("first proto")]
     [InlineData("first system")]
     [InlineData("build gone")]
-    public async Task It_builds_again_when_something_was(string change)
+    public async Task Rebuilds_after_a_change(string change)
     {
-        await _sandbox.Run();
-        Change(change);
-        var again = await _sandbox.Run();
-        Assert.Equal((0, 2), (again.ExitCode, Builds));
-        Assert.Equal("", (await _sandbox.Run()).Error);
-        Assert.Equal(2, Builds);
+        await _sandbox.RunAsync();
+        ApplyChange(change);
+        var secondRun = await _sandbox.RunAsync();
+        Assert.Equal((0, 2), (secondRun.ExitCode, BuildCount));
+        Assert.Equal("", (await _sandbox.RunAsync()).Error);
+        Assert.Equal(2, BuildCount);
     }
 
     [Fact]
-    public async Task A_change_that_does_not_compile_is_told_and_what_was_built_before_does_not_run()
+    public async Task Reports_a_compile_error_and_does_not_run_the_previous_build()
     {
-        await _sandbox.Run();
-        _sandbox.Write(Source, "broken");
-        var outcome = await _sandbox.Run();
-        Assert.Equal((1, ""), (outcome.ExitCode, outcome.Output));
-        Assert.Contains("Program.cs(1,1): error CS0001: it is broken", outcome.Error, StringComparison.Ordinal);
+        await _sandbox.RunAsync();
+        _sandbox.WriteFile(SourcePath, "broken");
+        var result = await _sandbox.RunAsync();
+        Assert.Equal((1, ""), (result.ExitCode, result.Output));
+        Assert.Contains("Program.cs(1,1): error CS0001: it is broken", result.Error, StringComparison.Ordinal);
 
-        _sandbox.Write(Source, Program);
-        Assert.Equal(0, (await _sandbox.Run()).ExitCode);
+        _sandbox.WriteFile(SourcePath, FakeProgramScript);
+        Assert.Equal(0, (await _sandbox.RunAsync()).ExitCode);
         Assert.Equal(["build-1", "build-2"], BuildFolders);
     }
 
     [Fact]
-    public async Task A_running_program_keeps_its_files_and_others_than_the_last_two_go()
+    public async Task Keeps_only_the_last_two_builds_and_builds_in_use()
     {
         // A real program, so that its file is mapped into the process; it ends when its input does.
-        File.Copy("/bin/cat", _sandbox.PathOf(Source), overwrite: true);
+        File.Copy("/bin/cat", _sandbox.GetFullPath(SourcePath), overwrite: true);
         var running = _sandbox.Start();
         await running.StandardInput.WriteAsync("alive\n");
         await running.StandardInput.FlushAsync(TestContext.Current.CancellationToken);
         Assert.Equal("alive", await running.StandardOutput.ReadLineAsync(TestContext.Current.CancellationToken));
 
-        await RebuildTimes(3);
+        await RebuildAsync(3);
         Assert.Equal(["build-1", "build-3", "build-4"], BuildFolders);
 
-        await Sandbox.End(running);
-        await RebuildTimes(1);
+        await ScriptSandbox.WaitForResultAsync(running);
+        await RebuildAsync(1);
         Assert.Equal(["build-4", "build-5"], BuildFolders);
     }
 
-    private void Change(string change)
+    private void ApplyChange(string change)
     {
-        var other = _sandbox.PathOf("src/Ordo.Cli/Other.cs");
+        var other = _sandbox.GetFullPath("src/Ordo.Cli/Other.cs");
         switch (change)
         {
             case "changed":
                 File.WriteAllText(other, "changed");
                 break;
             case "added":
-                _sandbox.Write("src/Ordo.Cli/New.cs", "new");
+                _sandbox.WriteFile("src/Ordo.Cli/New.cs", "new");
                 break;
             case "deleted":
                 File.Delete(other);
                 break;
             case "renamed":
-                File.Move(other, _sandbox.PathOf("src/Ordo.Cli/Renamed.cs"));
+                File.Move(other, _sandbox.GetFullPath("src/Ordo.Cli/Renamed.cs"));
                 break;
             case "changed with an old time":
                 File.WriteAllText(other, "changed");
                 File.SetLastWriteTimeUtc(other, DateTime.Parse("2001-01-01", CultureInfo.InvariantCulture));
                 break;
             case "changed beside src":
-                File.WriteAllText(_sandbox.PathOf("Directory.Build.props"), "<Project></Project>");
+                File.WriteAllText(_sandbox.GetFullPath("Directory.Build.props"), "<Project></Project>");
                 break;
             case "first proto":
-                _sandbox.Write("proto/ordo/v1/ordo.proto", "");
+                _sandbox.WriteFile("proto/ordo/v1/ordo.proto", "");
                 break;
             case "first system":
-                _sandbox.Write("systems/Ordo.Jigsaw/SystemVerb.cs", "");
+                _sandbox.WriteFile("systems/Ordo.Jigsaw/SystemVerb.cs", "");
                 break;
             case "build gone":
-                Directory.Delete(_sandbox.PathOf("artifacts/run/build-1"), recursive: true);
+                Directory.Delete(_sandbox.GetFullPath("artifacts/run/build-1"), recursive: true);
                 break;
             default:
                 throw new ArgumentOutOfRangeException(nameof(change), change, "No such change.");
         }
     }
 
-    private async Task RebuildTimes(int count)
+    private async Task RebuildAsync(int count)
     {
         for (; count > 0; count--)
         {
-            File.AppendAllText(_sandbox.PathOf("src/Ordo.Cli/Other.cs"), "more");
-            Assert.Equal(0, (await _sandbox.Run()).ExitCode);
+            File.AppendAllText(_sandbox.GetFullPath("src/Ordo.Cli/Other.cs"), "more");
+            Assert.Equal(0, (await _sandbox.RunAsync()).ExitCode);
         }
     }
 }

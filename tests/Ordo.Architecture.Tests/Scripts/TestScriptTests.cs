@@ -3,14 +3,14 @@ namespace Ordo.Architecture.Tests.Scripts;
 /// <summary>
 /// Checks that <c>./test</c> cannot report success after a failure. A fake <c>dotnet</c> plays the test run.
 /// </summary>
-[Collection(Sandbox.Collection)]
+[Collection(ScriptSandbox.CollectionName)]
 [Tier(TestTier.Integration)]
 public sealed class TestScriptTests : IDisposable
 {
-    private readonly Sandbox _sandbox = new("test");
+    private readonly ScriptSandbox _sandbox = new("test");
 
     public TestScriptTests() =>
-        _sandbox.Environment["PATH"] = $"{_sandbox.PathOf("bin")}:{Environment.GetEnvironmentVariable("PATH")}";
+        _sandbox.Environment["PATH"] = $"{_sandbox.GetFullPath("bin")}:{Environment.GetEnvironmentVariable("PATH")}";
 
     public void Dispose() => _sandbox.Dispose();
 
@@ -19,40 +19,41 @@ public sealed class TestScriptTests : IDisposable
     [InlineData("failed: 2, succeeded: 5, skipped: 0", 2, "5 passed, 2 failed, 0 skipped")]
     [InlineData("failed: 0, succeeded: 5, skipped: 0", 134, "5 passed, 1 failed, 0 skipped")] // A test program crashed.
     [InlineData("failed: 2, succeeded: 5, skipped: 0", 0, "5 passed, 2 failed, 0 skipped")]
-    public async Task The_last_line_and_the_exit_code_follow_the_test_run(string summary, int exitCode, string lastLine)
+    public async Task Summary_line_and_exit_code_reflect_the_test_results(string summary, int exitCode, string lastLine)
     {
         var output = summary.Replace(", ", "\n  ", StringComparison.Ordinal);
-        _sandbox.WriteProgram("bin/dotnet", $"[[ $1 == test ]] || exit 0\necho '  {output}'\nexit {exitCode}");
+        _sandbox.WriteBashScript("bin/dotnet", $"[[ $1 == test ]] || exit 0\necho '  {output}'\nexit {exitCode}");
 
-        var outcome = await _sandbox.Run();
+        var result = await _sandbox.RunAsync();
 
-        Assert.Equal(lastLine, outcome.Output.TrimEnd().Split('\n')[^1]);
-        Assert.Equal(lastLine.Contains(" 0 failed", StringComparison.Ordinal), outcome.ExitCode == 0);
+        Assert.Equal(lastLine, result.Output.TrimEnd().Split('\n')[^1]);
+        Assert.Equal(lastLine.Contains(" 0 failed", StringComparison.Ordinal), result.ExitCode == 0);
     }
 
     [Fact]
     public async Task Failures_are_repeated_at_the_end_of_the_output()
     {
-        const string Run = "failed First (1ms)\n  Values differ\npassed Second (1ms)\n  failed: 1\n  succeeded: 1";
-        _sandbox.WriteProgram("bin/dotnet", $"[[ $1 == test ]] || exit 0\necho '{Run}'\nexit 2");
+        const string RunOutput =
+            "failed First (1ms)\n  Values differ\npassed Second (1ms)\n  failed: 1\n  succeeded: 1";
+        _sandbox.WriteBashScript("bin/dotnet", $"[[ $1 == test ]] || exit 0\necho '{RunOutput}'\nexit 2");
 
-        var outcome = await _sandbox.Run();
+        var result = await _sandbox.RunAsync();
 
         Assert.EndsWith(
             "Failed tests:\nfailed First (1ms)\n  Values differ\n1 passed, 1 failed, 0 skipped\n",
-            outcome.Output,
+            result.Output,
             StringComparison.Ordinal
         );
     }
 
     [Fact]
-    public async Task A_build_error_fails_the_run_although_the_previous_build_would_pass()
+    public async Task Build_error_fails_the_run_even_if_the_previous_build_would_pass()
     {
-        _sandbox.WriteProgram("bin/dotnet", "[[ $1 == build ]] && exit 1\necho '  succeeded: 5'");
+        _sandbox.WriteBashScript("bin/dotnet", "[[ $1 == build ]] && exit 1\necho '  succeeded: 5'");
 
-        var outcome = await _sandbox.Run();
+        var result = await _sandbox.RunAsync();
 
-        Assert.EndsWith("0 passed, 1 failed, 0 skipped\n", outcome.Output, StringComparison.Ordinal);
-        Assert.NotEqual(0, outcome.ExitCode);
+        Assert.EndsWith("0 passed, 1 failed, 0 skipped\n", result.Output, StringComparison.Ordinal);
+        Assert.NotEqual(0, result.ExitCode);
     }
 }

@@ -5,20 +5,20 @@ internal sealed class ImpureSample
 {
     private readonly List<Func<int, long>> _clocks = [];
 
-    public static int Pure(int number) => checked(number + 1);
+    public static int Increment(int number) => checked(number + 1);
 
-    public void Add() => _clocks.Add(static number => number + DateTime.UtcNow.Ticks);
+    public void UseClockInLambda() => _clocks.Add(static number => number + DateTime.UtcNow.Ticks);
 
-    public static IEnumerable<int> Iterate(int number)
+    public static IEnumerable<int> UseIterator(int number)
     {
         yield return number;
     }
 
-    public static Dictionary<string, FileInfo[]>? Files() => null;
+    public static Dictionary<string, FileInfo[]>? UseFileInfo() => null;
 
-    public static string Root() => Repository.Root;
+    public static string UseOtherProject() => Repository.Root;
 
-    public static async Task Wait() => await Task.CompletedTask;
+    public static async Task UseTaskAsync() => await Task.CompletedTask;
 
-    public static Guid Chance() => Guid.NewGuid();
+    public static Guid UseRandomGuid() => Guid.NewGuid();
 }

@@ -8,48 +8,52 @@ namespace Ordo.Chord.Tests.Classic;
 /// </summary>
 internal sealed class PythonPeer : IAsyncDisposable
 {
-    private readonly RunningProgram _program;
+    private readonly TestProcess _process;
 
-    private PythonPeer(RunningProgram program) => _program = program;
+    private PythonPeer(TestProcess process) => _process = process;
 
     /// <summary>Starts a role; skips the test where that cannot be.</summary>
-    public static PythonPeer Start(params object[] role) =>
+    public static PythonPeer Start(params object[] arguments) =>
         new(
-            Python.Start(
+            Python.StartScript(
                 "peer.py",
                 ["grpc", "grpc_tools.protoc"],
-                [Path.Combine(AppContext.BaseDirectory, "classic.proto"), .. role.Select(argument => $"{argument}")]
+                [
+                    Path.Combine(AppContext.BaseDirectory, "classic.proto"),
+                    .. arguments.Select(argument => $"{argument}"),
+                ]
             )
         );
 
     /// <summary>The next line it writes.</summary>
-    public async Task<JsonElement> NextAsync() => JsonDocument.Parse(await _program.NextAsync(_ => true)).RootElement;
+    public async Task<JsonElement> ReadJsonLineAsync() =>
+        JsonDocument.Parse(await _process.WaitForNextOutputLineAsync(_ => true)).RootElement;
 
     /// <summary>Waits for the line that says this.</summary>
-    public async Task NextAsync(string name, int value)
+    public async Task WaitForPropertyAsync(string name, int value)
     {
-        while (!(await NextAsync()).TryGetProperty(name, out var said) || said.GetInt32() != value)
+        while (!(await ReadJsonLineAsync()).TryGetProperty(name, out var property) || property.GetInt32() != value)
         {
             // It says other things, too.
         }
     }
 
     /// <summary>Asks it to end, as a user does by Ctrl-C.</summary>
-    public void End() => _program.CloseInput();
+    public void RequestStop() => _process.CloseInput();
 
     /// <summary>Ends it as a crash does.</summary>
-    public Task KillAsync() => _program.KillAsync();
+    public Task KillAsync() => _process.KillAsync();
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
         try
         {
-            await _program.EndInputAsync(); // It removes the stubs that it has made.
+            await _process.CloseInputAndWaitAsync(); // It removes the stubs that it has made.
         }
         finally
         {
-            await _program.DisposeAsync();
+            await _process.DisposeAsync();
         }
     }
 }

@@ -20,7 +20,7 @@ public sealed class RegistryCommandTests : IDisposable
     [InlineData("127.0.0.1:5000 1")]
     [InlineData("localhost:5000 31 --data here")]
     [InlineData("[::1]:5000 5")]
-    public void Addresses_and_ports_are_taken(string arguments) =>
+    public void Accepts_an_address_or_a_port(string arguments) =>
         Assert.Empty(RegistryCommand.Create().Parse(arguments).Errors);
 
     [Theory]
@@ -33,62 +33,62 @@ public sealed class RegistryCommandTests : IDisposable
     [InlineData("5000 0", "M must be 1 to 31, not '0'")]
     [InlineData("5000 32", "M must be 1 to 31, not '32'")]
     [InlineData("5000 five", "M must be 1 to 31, not 'five'")]
-    public void What_makes_no_sense_is_one_line(string arguments, string line) =>
-        Assert.Equal(line, Assert.Single(RegistryCommand.Create().Parse(arguments).Errors).Message);
+    public void Invalid_argument_produces_one_error(string arguments, string expectedError) =>
+        Assert.Equal(expectedError, Assert.Single(RegistryCommand.Create().Parse(arguments).Errors).Message);
 
     [Theory]
     [InlineData("", 0)]
     [InlineData("127.0.0.1:5000", 0)]
     [InlineData("5000", 1)]
     [InlineData("127.0.0.1:5000 more", 1)]
-    public void The_client_takes_an_address_or_none(string arguments, int errors) =>
-        Assert.Equal(errors, ClientCommand.Create().Parse(arguments).Errors.Count);
+    public void Client_accepts_one_optional_address(string arguments, int errorCount) =>
+        Assert.Equal(errorCount, ClientCommand.Create().Parse(arguments).Errors.Count);
 
     [Fact]
-    public async Task The_registry_runs_until_it_is_stopped_and_says_so()
+    public async Task Registry_runs_until_canceled_and_prints_a_shutdown_message()
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
         var output = new StringWriter();
-        var address = FreeAddress.Take();
-        var running = RegistryCommand
+        var address = FreeAddress.Allocate();
+        var runTask = RegistryCommand
             .Create()
             .Parse([address.ToString(), "5", "--data", _directory["data"]])
-            .InvokeAsync(Quietly(output), stop.Token);
-        using var peer = new ClassicPeer(address, RegistryUnderTest.Limit);
-        await Eventually.AnswersAsync(peer);
-        await peer.RegisterAsync(new HostAndPort("127.0.0.1", 5001), stop.Token);
+            .InvokeAsync(CreateInvocationConfiguration(output), stop.Token);
+        using var client = new ClassicClient(address, RegistryHarness.CallTimeout);
+        await RingWait.UntilReachableAsync(client);
+        await client.RegisterAsync(new HostAndPort("127.0.0.1", 5001), stop.Token);
         await stop.CancelAsync();
-        Assert.Equal(0, await running);
+        Assert.Equal(0, await runTask);
         Assert.Equal("assigned node_id=24, successor_id=24, predecessor_id=24\nShutting down\n", output.ToString());
     }
 
     [Fact]
-    public async Task Nobody_who_reads_the_lines_is_no_reason_to_wait_or_to_end()
+    public async Task Blocked_output_does_not_block_or_stop_the_registry()
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
-        using var unread = new UnreadWriter();
-        var address = FreeAddress.Take();
-        var running = RegistryCommand
+        using var blockedOutput = new BlockingWriter();
+        var address = FreeAddress.Allocate();
+        var runTask = RegistryCommand
             .Create()
             .Parse([address.ToString(), "5", "--data", _directory["data"]])
-            .InvokeAsync(Quietly(unread), stop.Token);
-        using var peer = new ClassicPeer(address, RegistryUnderTest.Limit);
-        await Eventually.AnswersAsync(peer);
-        Assert.Equal(24, (await peer.RegisterAsync(new HostAndPort("127.0.0.1", 5001), stop.Token)).Id);
-        Assert.Equal(26, (await peer.RegisterAsync(new HostAndPort("127.0.0.1", 5001), stop.Token)).Id);
+            .InvokeAsync(CreateInvocationConfiguration(blockedOutput), stop.Token);
+        using var client = new ClassicClient(address, RegistryHarness.CallTimeout);
+        await RingWait.UntilReachableAsync(client);
+        Assert.Equal(24, (await client.RegisterAsync(new HostAndPort("127.0.0.1", 5001), stop.Token)).Id);
+        Assert.Equal(26, (await client.RegisterAsync(new HostAndPort("127.0.0.1", 5001), stop.Token)).Id);
         await stop.CancelAsync();
-        Assert.Equal(0, await running);
+        Assert.Equal(0, await runTask);
     }
 
     [Fact]
-    public async Task A_registry_that_cannot_start_is_one_line()
+    public async Task Registry_fails_to_start_on_a_port_in_use()
     {
-        await using var registry = await RegistryUnderTest.StartAsync(_directory["data"]);
+        await using var registry = await RegistryHarness.StartAsync(_directory["data"]);
         var failure = await Assert.ThrowsAnyAsync<CommandException>(() =>
             RegistryCommand
                 .Create()
                 .Parse([registry.Address.ToString(), "5", "--data", _directory["other"]])
-                .InvokeAsync(Quietly(new StringWriter()), TestContext.Current.CancellationToken)
+                .InvokeAsync(CreateInvocationConfiguration(new StringWriter()), TestContext.Current.CancellationToken)
         );
         Assert.Equal(
             (1, $"{registry.Address} is taken: stop what listens there, or choose another port."),
@@ -96,7 +96,7 @@ public sealed class RegistryCommandTests : IDisposable
         );
     }
 
-    private static InvocationConfiguration Quietly(TextWriter output) =>
+    private static InvocationConfiguration CreateInvocationConfiguration(TextWriter output) =>
         new()
         {
             Output = output,
@@ -105,15 +105,15 @@ public sealed class RegistryCommandTests : IDisposable
         };
 
     /// <summary>A pipe that is full: a line waits until the test is over.</summary>
-    private sealed class UnreadWriter : StringWriter
+    private sealed class BlockingWriter : StringWriter
     {
-        private readonly ManualResetEventSlim _isOver = new();
+        private readonly ManualResetEventSlim _disposed = new();
 
-        public override void WriteLine(string? value) => _isOver.Wait(CancellationToken.None);
+        public override void WriteLine(string? value) => _disposed.Wait(CancellationToken.None);
 
         protected override void Dispose(bool disposing)
         {
-            _isOver.Set();
+            _disposed.Set();
             base.Dispose(disposing);
         }
     }

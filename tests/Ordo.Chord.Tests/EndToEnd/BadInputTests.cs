@@ -27,12 +27,12 @@ public sealed class BadInputTests : IDisposable
     [InlineData("chord get", "'ordo chord get --help'")]
     [InlineData("chord get a --node nowhere", "--node must be HOST:PORT, the port from 1 to 65535, not 'nowhere'")]
     [InlineData("chord put a", "'ordo chord put --help'")]
-    public async Task A_call_that_makes_no_sense_is_exit_code_2(string arguments, string says)
+    public async Task Invalid_usage_exits_with_code_2(string arguments, string expectedError)
     {
-        var (code, output, errors) = await RunAsync(arguments.Split(' '));
-        Assert.Equal(2, code);
+        var (exitCode, output, errors) = await RunAsync(arguments.Split(' '));
+        Assert.Equal(2, exitCode);
         Assert.Empty(output);
-        Assert.Contains(says, Assert.Single(errors), StringComparison.Ordinal);
+        Assert.Contains(expectedError, Assert.Single(errors), StringComparison.Ordinal);
     }
 
     [Theory]
@@ -40,24 +40,29 @@ public sealed class BadInputTests : IDisposable
     [InlineData("put a b")]
     [InlineData("rm a")]
     [InlineData("ring")]
-    public async Task Nobody_there_is_one_line_that_says_how_to_begin(string arguments)
+    public async Task Unreachable_node_error_explains_how_to_start_one(string arguments)
     {
-        var nobody = FreeAddress.Take();
-        var (code, output, errors) = await RunAsync(["chord", .. arguments.Split(' '), "--node", $"{nobody}"]);
-        Assert.Equal(1, code);
+        var unusedAddress = FreeAddress.Allocate();
+        var (exitCode, output, errors) = await RunAsync([
+            "chord",
+            .. arguments.Split(' '),
+            "--node",
+            $"{unusedAddress}",
+        ]);
+        Assert.Equal(1, exitCode);
         Assert.Empty(output);
         Assert.Equal(
-            $"ordo: no node answers at {nobody}: start one with 'ordo chord up', or name another with --node.",
+            $"ordo: no node answers at {unusedAddress}: start one with 'ordo chord up', or name another with --node.",
             Assert.Single(errors)
         );
     }
 
     [Fact]
-    public async Task A_node_without_its_registry_says_how_to_start_one()
+    public async Task Unreachable_registry_error_explains_how_to_start_one()
     {
-        var registry = FreeAddress.Take();
-        var (code, _, errors) = await RunAsync(["chord", "node", $"{registry}", $"{FreeAddress.Take()}"]);
-        Assert.Equal(1, code);
+        var registry = FreeAddress.Allocate();
+        var (exitCode, _, errors) = await RunAsync(["chord", "node", $"{registry}", $"{FreeAddress.Allocate()}"]);
+        Assert.Equal(1, exitCode);
         Assert.Contains(
             $"start one with 'ordo chord registry {registry} 5'",
             Assert.Single(errors),
@@ -66,32 +71,40 @@ public sealed class BadInputTests : IDisposable
     }
 
     [Fact]
-    public async Task A_taken_port_and_another_ring_are_one_line_each()
+    public async Task Port_in_use_and_ring_mismatch_each_print_one_error()
     {
-        await using var node = await OneNode.StartAsync();
-        var taken = await RunAsync(["chord", "node", node.Address]);
+        await using var node = await SingleNodeRing.StartAsync();
+        var portInUse = await RunAsync(["chord", "node", node.Address]);
         Assert.Equal(
             (1, $"ordo: {node.Address} is taken: stop what listens there, or choose another port."),
-            (taken.ExitCode, Assert.Single(taken.Errors))
+            (portInUse.ExitCode, Assert.Single(portInUse.ErrorLines))
         );
-        var other = await RunAsync(["chord", "node", $"{FreeAddress.Take()}", "--join", node.Address, "--bits", "8"]);
-        Assert.Equal(1, other.ExitCode);
+        var bitsMismatch = await RunAsync([
+            "chord",
+            "node",
+            $"{FreeAddress.Allocate()}",
+            "--join",
+            node.Address,
+            "--bits",
+            "8",
+        ]);
+        Assert.Equal(1, bitsMismatch.ExitCode);
         Assert.Contains(
             "give it the same --bits",
-            Assert.Single(DelayWarnings.RemoveFrom(other.Errors)),
+            Assert.Single(DelayWarnings.RemoveFrom(bitsMismatch.ErrorLines)),
             StringComparison.Ordinal
         );
     }
 
     [Fact]
-    public async Task The_largest_text_is_taken_and_one_byte_more_is_not()
+    public async Task Put_accepts_the_maximum_text_size_and_rejects_one_more_byte()
     {
-        await using var node = await OneNode.StartAsync();
+        await using var node = await SingleNodeRing.StartAsync();
         var largest = new string('x', ChordOptions.MaxTextBytes);
-        var put = await ChordProgram.RunAsync(_directory.Path, largest, "put", "large", "-", "--node", node.Address);
+        var put = await ChordCli.RunAsync(_directory.Path, largest, "put", "large", "-", "--node", node.Address);
         Assert.Equal(0, put.ExitCode);
-        Assert.Equal([largest], (await RunAsync(["chord", "get", "large", "--node", node.Address])).Output);
-        var more = await ChordProgram.RunAsync(
+        Assert.Equal([largest], (await RunAsync(["chord", "get", "large", "--node", node.Address])).OutputLines);
+        var oversizedPut = await ChordCli.RunAsync(
             _directory.Path,
             largest + "y",
             "put",
@@ -100,28 +113,28 @@ public sealed class BadInputTests : IDisposable
             "--node",
             node.Address
         );
-        Assert.Equal(1, more.ExitCode);
+        Assert.Equal(1, oversizedPut.ExitCode);
         Assert.Contains(
             "the text has 1048577 bytes or more, allowed are 1048576",
-            Assert.Single(more.Errors),
+            Assert.Single(oversizedPut.ErrorLines),
             StringComparison.Ordinal
         );
     }
 
     [Fact]
-    public async Task Bytes_that_are_no_text_are_refused()
+    public async Task Put_rejects_invalid_UTF8_input()
     {
-        await using var program = RunningProgram.Shell(_directory.Path, "printf '\\377' | ./ordo chord put key -");
-        Assert.Equal(1, await program.ExitAsync());
-        Assert.Equal("ordo: the text on the standard input is no UTF-8.", Assert.Single(program.Errors));
+        await using var process = TestProcess.StartShell(_directory.Path, "printf '\\377' | ./ordo chord put key -");
+        Assert.Equal(1, await process.WaitForExitAsync());
+        Assert.Equal("ordo: the text on the standard input is no UTF-8.", Assert.Single(process.ErrorLines));
     }
 
     [Fact]
-    public async Task A_node_in_the_place_of_a_registry_is_named()
+    public async Task Reports_a_node_address_passed_as_the_registry()
     {
-        await using var node = await OneNode.StartAsync();
-        var (code, _, errors) = await RunAsync(["chord", "node", node.Address, $"{FreeAddress.Take()}"]);
-        Assert.Equal(1, code);
+        await using var node = await SingleNodeRing.StartAsync();
+        var (exitCode, _, errors) = await RunAsync(["chord", "node", node.Address, $"{FreeAddress.Allocate()}"]);
+        Assert.Equal(1, exitCode);
         Assert.StartsWith(
             $"ordo: {node.Address} is a node, not a registry: ",
             Assert.Single(errors),
@@ -129,5 +142,5 @@ public sealed class BadInputTests : IDisposable
         );
     }
 
-    private Task<Finished> RunAsync(string[] arguments) => RunningProgram.RunOrdoAsync(_directory.Path, arguments);
+    private Task<ProcessResult> RunAsync(string[] arguments) => TestProcess.RunOrdoAsync(_directory.Path, arguments);
 }

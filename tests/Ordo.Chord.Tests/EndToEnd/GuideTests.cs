@@ -4,33 +4,34 @@ namespace Ordo.Chord.Tests.EndToEnd;
 [Tier(TestTier.Integration)]
 public sealed class GuideTests : IDisposable
 {
-    private const string Page = "systems/Ordo.Chord/docs/GUIDE.md";
-    private const string Up = "./ordo chord up";
+    private const string GuidePath = "systems/Ordo.Chord/docs/GUIDE.md";
+    private const string UpCommandLine = "./ordo chord up";
 
     private readonly TemporaryFolder _directory = new();
 
     /// <summary>The lines of all blocks of shell.</summary>
-    private static List<string> Commands { get; } = [.. Guide.Commands(Page).Select(command => command.Line)];
+    private static List<string> Commands { get; } =
+    [.. MarkdownGuide.ReadShellCommands(GuidePath).Select(command => command.Line)];
 
     public void Dispose() => _directory.Dispose();
 
     [Fact]
-    public async Task Every_command_of_the_first_minute_works()
+    public async Task Every_shell_command_in_the_guide_succeeds()
     {
-        Assert.Equal(Up, Commands[0]);
-        var basePort = RingOfProcesses.BasePort(6);
-        await using var up = RunningProgram.Shell(_directory.Path, $"exec {Up} --base-port {basePort}");
-        await up.LineAsync(line => line.StartsWith("kill -9", StringComparison.Ordinal));
+        Assert.Equal(UpCommandLine, Commands[0]);
+        var basePort = MultiProcessRing.AllocateBasePort(6);
+        await using var up = TestProcess.StartShell(_directory.Path, $"exec {UpCommandLine} --base-port {basePort}");
+        await up.WaitForOutputLineAsync(line => line.StartsWith("kill -9", StringComparison.Ordinal));
         foreach (var command in Commands.Skip(1))
         {
-            await using var typed = RunningProgram.Shell(
+            await using var process = TestProcess.StartShell(
                 _directory.Path,
                 command,
-                ChordProgram.At($"127.0.0.1:{basePort + 10}")
+                ChordCli.CreateNodeEnvironment($"127.0.0.1:{basePort + 10}")
             );
-            var code = await typed.ExitAsync();
-            Assert.True(code == 0, $"{command}: {string.Join('\n', typed.Errors)}");
-            Assert.NotEmpty(typed.Output);
+            var exitCode = await process.WaitForExitAsync();
+            Assert.True(exitCode == 0, $"{command}: {string.Join('\n', process.ErrorLines)}");
+            Assert.NotEmpty(process.OutputLines);
         }
 
         Assert.Equal(0, await up.StopAsync());

@@ -12,28 +12,34 @@ public sealed class LeaveTests : IDisposable
 {
     private readonly TemporaryFolder _directory = new();
 
-    private static CancellationToken Token => TestContext.Current.CancellationToken;
+    private static CancellationToken CancellationToken => TestContext.Current.CancellationToken;
 
     public void Dispose() => _directory.Dispose();
 
     [Fact]
     public async Task A_node_that_has_just_joined_receives_every_key_when_the_others_stop()
     {
-        HostAndPort[] addresses = [FreeAddress.Take(), FreeAddress.Take(), FreeAddress.Take(), FreeAddress.Take()];
-        await using var first = await StartAsync(addresses[0]);
-        await using var second = await StartAsync(addresses[1], "--join", $"{addresses[0]}");
-        await using var third = await StartAsync(addresses[2], "--join", $"{addresses[0]}");
+        HostAndPort[] addresses =
+        [
+            FreeAddress.Allocate(),
+            FreeAddress.Allocate(),
+            FreeAddress.Allocate(),
+            FreeAddress.Allocate(),
+        ];
+        await using var first = await StartNodeAsync(addresses[0]);
+        await using var second = await StartNodeAsync(addresses[1], "--join", $"{addresses[0]}");
+        await using var third = await StartNodeAsync(addresses[2], "--join", $"{addresses[0]}");
         var keys = await SaveKeysAsync(addresses[0]);
 
-        await using var joiner = await StartAsync(addresses[3], "--join", $"{addresses[0]}");
+        await using var joiner = await StartNodeAsync(addresses[3], "--join", $"{addresses[0]}");
         var exitCodes = await Task.WhenAll(first.StopAsync(), second.StopAsync(), third.StopAsync());
 
         Assert.Equal([0, 0, 0], exitCodes);
-        using var client = new RingClient(addresses[3], RegistryUnderTest.Limit);
+        using var client = new RingClient(addresses[3], RegistryHarness.CallTimeout);
         foreach (var key in keys)
         {
-            await Eventually.TrueAsync(
-                async () => (await client.GetAsync(key, Token)).Text == key,
+            await RingWait.UntilAsync(
+                async () => (await client.GetAsync(key, CancellationToken)).Text == key,
                 () => $"{key} was lost."
             );
         }
@@ -42,18 +48,18 @@ public sealed class LeaveTests : IDisposable
     }
 
     [Fact]
-    public async Task A_node_that_cannot_hand_over_its_keys_says_so_and_exits_with_code_1()
+    public async Task Failed_key_handover_prints_an_error_and_exits_with_code_1()
     {
-        HostAndPort[] addresses = [FreeAddress.Take(), FreeAddress.Take()];
-        await using var leaver = await StartAsync(addresses[0]);
-        await using var other = await StartAsync(addresses[1], "--join", $"{addresses[0]}");
+        HostAndPort[] addresses = [FreeAddress.Allocate(), FreeAddress.Allocate()];
+        await using var leaver = await StartNodeAsync(addresses[0]);
+        await using var other = await StartNodeAsync(addresses[1], "--join", $"{addresses[0]}");
         await SaveKeysAsync(addresses[1]);
 
-        Signals.KillProcess(other.Id);
-        await other.ExitAsync();
+        UnixProcess.Kill(other.Id);
+        await other.WaitForExitAsync();
 
         Assert.Equal(1, await leaver.StopAsync());
-        Assert.Contains(leaver.Errors, line =>
+        Assert.Contains(leaver.ErrorLines, line =>
             line.StartsWith(
                 "ordo: could not hand over this node's keys: no other node was reachable",
                 StringComparison.Ordinal
@@ -63,14 +69,14 @@ public sealed class LeaveTests : IDisposable
 
     private static async Task<List<string>> SaveKeysAsync(HostAndPort address)
     {
-        using var client = new RingClient(address, RegistryUnderTest.Limit);
+        using var client = new RingClient(address, RegistryHarness.CallTimeout);
         var keys = Enumerable.Range(0, 50).Select(i => $"key {i}").ToList();
         foreach (var key in keys)
         {
-            await Eventually.TrueAsync(
+            await RingWait.UntilAsync(
                 async () =>
                 {
-                    await client.PutAsync(key, key, onlyIfAbsent: false, Token);
+                    await client.PutAsync(key, key, onlyIfAbsent: false, CancellationToken);
                     return true;
                 },
                 () => $"{key} could not be saved."
@@ -80,12 +86,12 @@ public sealed class LeaveTests : IDisposable
         return keys;
     }
 
-    private async Task<RunningProgram> StartAsync(HostAndPort address, params string[] options)
+    private async Task<TestProcess> StartNodeAsync(HostAndPort address, params string[] options)
     {
-        var node = ChordProgram.Start(_directory.Path, ["node", $"{address}", .. options]);
+        var node = ChordCli.Start(_directory.Path, ["node", $"{address}", .. options]);
         try
         {
-            await node.LineAsync(line => line.Contains("my id", StringComparison.Ordinal));
+            await node.WaitForOutputLineAsync(line => line.Contains("my id", StringComparison.Ordinal));
             return node;
         }
         catch

@@ -9,7 +9,7 @@ namespace Ordo.Chord.Tests.Node;
 /// <summary>Checks how the response of a node that speaks only the classic protocol is translated.</summary>
 public sealed class ClassicForwarderTests
 {
-    private static readonly RingSpace Space = new(5, KeyHash.Adler32);
+    private static readonly IdSpace Space = new(5, KeyHashAlgorithm.Adler32);
 
     [Theory]
     [InlineData("31", 31)]
@@ -17,28 +17,28 @@ public sealed class ClassicForwarderTests
     [InlineData("saved", 26)]
     public async Task A_save_reports_the_owner_although_it_is_not_in_the_local_table(string response, int owner)
     {
-        await using var peer = new OddPeer { Save = _ => new save_output { State = true, Message = response } };
+        await using var peer = new FakePeer { OnSave = _ => new save_output { State = true, Message = response } };
         await peer.StartAsync();
         var origin = new NodeRef(Space.FromNumber(2), "127.0.0.1:1");
-        var called = new NodeRef(Space.FromNumber(26), $"{peer.Address}");
+        var target = new NodeRef(Space.FromNumber(26), $"{peer.Address}");
         var reply = new TaskCompletionSource<Envelope>();
         using var forwarder = new ClassicForwarder(new ChordOptions(Space), reply.SetResult);
         var save = new Operation(
             origin,
-            Number: 1,
-            OperationKind.Save,
+            RequestId: 1,
+            OperationKind.PutIfAbsent,
             "key",
             Space.FromNumber(30),
             "text",
-            Stamp: 1,
+            OperationId: 1,
             [origin],
-            IsAtOwner: false,
-            IsRepeat: false
+            IsAddressedToOwner: false,
+            IsRetry: false
         );
 
-        forwarder.Forward(new Envelope(origin, called, save));
+        forwarder.Forward(new Envelope(origin, target, save));
 
-        var outcome = Assert.IsType<Outcome>((await reply.Task).Message);
-        Assert.Equal(owner, Space.ToClassic(outcome.Owner!.Id));
+        var outcome = Assert.IsType<OperationOutcome>((await reply.Task).Message);
+        Assert.Equal(owner, Space.ToClassicId(outcome.Owner!.Id));
     }
 }

@@ -11,41 +11,41 @@ public sealed class KilledNodeTests(ITestOutputHelper output) : IDisposable
 {
     private readonly TemporaryFolder _directory = new();
 
-    private static CancellationToken Token => TestContext.Current.CancellationToken;
+    private static CancellationToken CancellationToken => TestContext.Current.CancellationToken;
 
     public void Dispose() => _directory.Dispose();
 
     [Fact]
-    public async Task Every_key_is_found_again_through_every_other_node()
+    public async Task All_keys_are_readable_through_every_survivor_after_a_kill()
     {
-        await using var ring = await RingOfProcesses.StartAsync(_directory.Path, 6);
+        await using var ring = await MultiProcessRing.StartAsync(_directory.Path, 6);
         var clients = ring
             .Addresses.Select(address => new RingClient(
                 HostAndPort.TryParse(address, out var parsed) ? parsed : throw new UnreachableException(),
-                RegistryUnderTest.Limit
+                RegistryHarness.CallTimeout
             ))
             .ToList();
         var keys = Enumerable.Range(0, 60).Select(i => $"key {i}").ToList();
         foreach (var key in keys)
         {
-            await clients[0].PutAsync(key, $"text of {key}", onlyIfAbsent: true, Token);
+            await clients[0].PutAsync(key, $"text of {key}", onlyIfAbsent: true, CancellationToken);
         }
 
-        Signals.KillProcess(ring.ProcessIds[2]);
-        var killed = TimeProvider.System.GetTimestamp();
+        UnixProcess.Kill(ring.ProcessIds[2]);
+        var killedAt = TimeProvider.System.GetTimestamp();
         foreach (var key in keys)
         {
             foreach (var client in clients.Where(client => client != clients[2]))
             {
-                await Eventually.TrueAsync(
-                    async () => (await client.GetAsync(key, Token)).Text == $"text of {key}",
+                await RingWait.UntilAsync(
+                    async () => (await client.GetAsync(key, CancellationToken)).Text == $"text of {key}",
                     () => $"{key} is not found through {client.Address}."
                 );
             }
         }
 
         output.WriteLine(
-            $"all keys found through all nodes {TimeProvider.System.GetElapsedTime(killed)} after the kill"
+            $"all keys found through all nodes {TimeProvider.System.GetElapsedTime(killedAt)} after the kill"
         );
         clients.ForEach(client => client.Dispose());
     }

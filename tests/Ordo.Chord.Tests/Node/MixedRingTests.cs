@@ -11,74 +11,74 @@ public sealed class MixedRingTests : IDisposable
 {
     private readonly TemporaryFolder _directory = new();
 
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+    private static CancellationToken CancellationToken => TestContext.Current.CancellationToken;
 
     public void Dispose() => _directory.Dispose();
 
     [Fact]
-    public async Task Keys_are_found_through_every_node_of_our_registrys_ring()
+    public async Task Keys_are_found_through_every_node_with_the_Ordo_registry()
     {
-        await using var registry = await RegistryUnderTest.StartAsync(_directory["data"], MixedRing.Bits);
-        await using var ring = new MixedRing(registry.Address);
-        await ring.StartOursAsync();
-        await using var second = PythonPeer.Start("node", registry.Address, FreeAddress.Take());
-        await second.NextAsync("id", 26);
-        await ring.StartOursAsync();
-        await using var fourth = PythonPeer.Start("node", registry.Address, FreeAddress.Take());
-        await fourth.NextAsync("id", 16);
-        await ring.StartOursAsync();
-        await ring.SettleAsync(5);
-        var keys = await SaveAsync(ring, 60);
-        await AssertFoundAsync(ring, keys);
+        await using var registry = await RegistryHarness.StartAsync(_directory["data"], MixedRingHarness.Bits);
+        await using var ring = new MixedRingHarness(registry.Address);
+        await ring.StartOrdoNodeAsync();
+        await using var second = PythonPeer.Start("node", registry.Address, FreeAddress.Allocate());
+        await second.WaitForPropertyAsync("id", 26);
+        await ring.StartOrdoNodeAsync();
+        await using var fourth = PythonPeer.Start("node", registry.Address, FreeAddress.Allocate());
+        await fourth.WaitForPropertyAsync("id", 16);
+        await ring.StartOrdoNodeAsync();
+        await ring.WaitUntilStableAsync(5);
+        var keys = await SaveKeysAsync(ring, 60);
+        await AssertKeysFoundAsync(ring, keys);
     }
 
     [Fact]
-    public async Task Keys_are_found_through_every_node_of_the_ring_of_another_registry()
+    public async Task Keys_are_found_through_every_node_with_a_Python_registry()
     {
-        var registry = FreeAddress.Take();
+        var registry = FreeAddress.Allocate();
         await using var python = PythonPeer.Start(
             "ring",
-            MixedRing.Bits,
+            MixedRingHarness.Bits,
             registry,
-            FreeAddress.Take(),
-            FreeAddress.Take()
+            FreeAddress.Allocate(),
+            FreeAddress.Allocate()
         );
-        await python.NextAsync();
-        await using var ring = new MixedRing(registry);
-        await ring.StartOursAsync();
-        await ring.StartOursAsync();
-        await ring.SettleAsync(4);
-        var keys = await SaveAsync(ring, 60);
-        await AssertFoundAsync(ring, keys);
+        await python.ReadJsonLineAsync();
+        await using var ring = new MixedRingHarness(registry);
+        await ring.StartOrdoNodeAsync();
+        await ring.StartOrdoNodeAsync();
+        await ring.WaitUntilStableAsync(4);
+        var keys = await SaveKeysAsync(ring, 60);
+        await AssertKeysFoundAsync(ring, keys);
     }
 
     [Fact]
-    public async Task A_node_of_ours_takes_its_range_over_from_another_and_hands_it_back()
+    public async Task Ordo_node_takes_over_its_range_from_a_Python_node_and_returns_it()
     {
-        var registry = FreeAddress.Take();
+        var registry = FreeAddress.Allocate();
         await using var python = PythonPeer.Start(
             "ring",
-            MixedRing.Bits,
+            MixedRingHarness.Bits,
             registry,
-            FreeAddress.Take(),
-            FreeAddress.Take()
+            FreeAddress.Allocate(),
+            FreeAddress.Allocate()
         );
-        await python.NextAsync();
-        await using var ring = new MixedRing(registry);
-        await ring.SettleAsync(2);
-        var keys = await SaveAsync(ring, 60);
+        await python.ReadJsonLineAsync();
+        await using var ring = new MixedRingHarness(registry);
+        await ring.WaitUntilStableAsync(2);
+        var keys = await SaveKeysAsync(ring, 60);
 
-        var node = await ring.StartOursAsync();
-        await ring.SettleAsync(3);
-        await AssertFoundAsync(ring, keys);
+        var node = await ring.StartOrdoNodeAsync();
+        await ring.WaitUntilStableAsync(3);
+        await AssertKeysFoundAsync(ring, keys);
 
         await node.LeaveAsync();
-        await ring.SettleAsync(2);
-        await AssertFoundAsync(ring, keys);
+        await ring.WaitUntilStableAsync(2);
+        await AssertKeysFoundAsync(ring, keys);
     }
 
     /// <summary>Saves keys of letters only through any node; each says that it went where it belongs.</summary>
-    private static async Task<IReadOnlyList<string>> SaveAsync(MixedRing ring, int count)
+    private static async Task<IReadOnlyList<string>> SaveKeysAsync(MixedRingHarness ring, int count)
     {
         var random = new Random(TestSeed.Get());
         var keys = Enumerable
@@ -88,24 +88,24 @@ public sealed class MixedRingTests : IDisposable
         foreach (var key in keys)
         {
             var saved = await ring
-                .Peers.ElementAt(random.Next(ring.Peers.Count))
-                .SaveAsync(key, $"text of {key}", Cancellation);
-            Assert.Equal((true, $"{(await ring.OwnerAsync(key)).Id}"), (saved.State, saved.Message));
+                .Clients.ElementAt(random.Next(ring.Clients.Count))
+                .SaveAsync(key, $"text of {key}", CancellationToken);
+            Assert.Equal((true, $"{(await ring.FindOwnerAsync(key)).Id}"), (saved.State, saved.Message));
         }
 
         return keys;
     }
 
-    private static async Task AssertFoundAsync(MixedRing ring, IReadOnlyList<string> keys)
+    private static async Task AssertKeysFoundAsync(MixedRingHarness ring, IReadOnlyList<string> keys)
     {
         foreach (var key in keys)
         {
-            var owner = await ring.OwnerAsync(key);
-            foreach (var peer in ring.Peers)
+            var owner = await ring.FindOwnerAsync(key);
+            foreach (var client in ring.Clients)
             {
-                var found = await peer.FindAsync(key, Cancellation);
+                var found = await client.FindAsync(key, CancellationToken);
                 Assert.Equal(
-                    (true, owner.Id, owner.Address, ClassicTexts.Found(key, owner.Id)),
+                    (true, owner.Id, owner.Address, ClassicMessages.FormatKeyFound(key, owner.Id)),
                     (found.State, found.Id, found.Addr, found.Message)
                 );
             }

@@ -16,55 +16,62 @@ public sealed class RingCodecTests(ITestOutputHelper output)
     private const long MaxBytesPerOperation = 2_000;
 
     [Fact]
-    public void Every_kind_of_message_arrives_as_it_was_sent()
+    public void Every_message_type_round_trips()
     {
         var seed = TestSeed.Get();
-        foreach (var chosen in new[] { 1, seed })
+        foreach (var currentSeed in new[] { 1, seed })
         {
-            var any = new AnyMessage(new Random(chosen));
+            var generator = new RandomMessageGenerator(new Random(currentSeed));
             for (var i = 0; i < 40; i++)
             {
-                foreach (var kind in AnyMessage.Kinds)
+                foreach (var messageType in RandomMessageGenerator.MessageTypes)
                 {
-                    var sent = any.Put(any.Make(kind));
+                    var sent = generator.CreateEnvelope(generator.CreateMessage(messageType));
                     var wire = Wire.Envelope.Parser.ParseFrom(RingCodec.Encode(sent).ToByteArray());
-                    Assert.True(RingCodec.TryRead(wire.To, out var to));
+                    Assert.True(RingCodec.TryReadId(wire.To, out var to));
                     Assert.Equal((sent.From, sent.To.Id), (RingCodec.ToNode(wire.From), to));
-                    Assert.Equal(AnyMessage.Show(sent.Message), AnyMessage.Show(RingCodec.Decode(wire)));
+                    Assert.Equal(
+                        RandomMessageGenerator.Format(sent.Message),
+                        RandomMessageGenerator.Format(RingCodec.Decode(wire))
+                    );
                 }
             }
         }
 
-        Assert.NotEmpty(AnyMessage.Kinds);
+        Assert.NotEmpty(RandomMessageGenerator.MessageTypes);
     }
 
     [Fact]
-    public void Bytes_that_are_no_message_are_refused_and_harm_nobody()
+    public void Decoding_corrupt_bytes_never_throws()
     {
         var seed = TestSeed.Get();
-        foreach (var chosen in new[] { 1, seed })
+        foreach (var currentSeed in new[] { 1, seed })
         {
-            var random = new Random(chosen);
-            var any = new AnyMessage(random);
-            var refused = 0;
+            var random = new Random(currentSeed);
+            var generator = new RandomMessageGenerator(random);
+            var rejectedCount = 0;
             for (var i = 0; i < 5_000; i++)
             {
                 var bytes = RingCodec
-                    .Encode(any.Put(any.Make(random.GetItems([.. AnyMessage.Kinds], 1)[0])))
+                    .Encode(
+                        generator.CreateEnvelope(
+                            generator.CreateMessage(random.GetItems([.. RandomMessageGenerator.MessageTypes], 1)[0])
+                        )
+                    )
                     .ToByteArray();
-                refused += Read(Damage(bytes[..Math.Min(bytes.Length, 4_096)], random)) is null ? 1 : 0;
+                rejectedCount += TryDecode(Corrupt(bytes[..Math.Min(bytes.Length, 4_096)], random)) is null ? 1 : 0;
             }
 
-            Assert.InRange(refused, 1, 5_000);
+            Assert.InRange(rejectedCount, 1, 5_000);
         }
     }
 
     [Fact]
-    public void What_no_node_could_have_sent_is_none()
+    public void Rejects_invalid_envelopes()
     {
         var id = RingCodec.ToWire(RingId.Zero);
         var node = new Wire.NodeRef { Id = id, Address = "127.0.0.1:1" };
-        Wire.Envelope[] wrong =
+        Wire.Envelope[] invalidEnvelopes =
         [
             new(),
             new() { AskStep = new Wire.AskStep() },
@@ -131,16 +138,20 @@ public sealed class RingCodecTests(ITestOutputHelper output)
             new() { Outcome = new Wire.Outcome { Kind = (Wire.OutcomeKind)(-1) } },
             new() { Outcome = new Wire.Outcome { Kind = Wire.OutcomeKind.Done } },
         ];
-        Assert.All(wrong, envelope => Assert.Null(RingCodec.Decode(envelope)));
+        Assert.All(invalidEnvelopes, envelope => Assert.Null(RingCodec.Decode(envelope)));
     }
 
     [Fact]
-    public void An_operation_costs_little_to_send_and_to_take()
+    public void Encoding_and_decoding_an_operation_stays_within_the_allocation_limit()
     {
         var random = new Random(1);
-        var any = new AnyMessage(random);
-        NodeRef[] path = [any.Put(new LookBehind()).From, any.Put(new LookBehind()).From];
-        var sent = any.Put(
+        var generator = new RandomMessageGenerator(random);
+        NodeRef[] path =
+        [
+            generator.CreateEnvelope(new SuccessorChangedMessage()).From,
+            generator.CreateEnvelope(new SuccessorChangedMessage()).From,
+        ];
+        var sent = generator.CreateEnvelope(
             new Operation(
                 path[0],
                 7,
@@ -150,8 +161,8 @@ public sealed class RingCodecTests(ITestOutputHelper output)
                 null,
                 1,
                 path,
-                IsAtOwner: false,
-                IsRepeat: false
+                IsAddressedToOwner: false,
+                IsRetry: false
             )
         );
         long allocated = 0;
@@ -170,12 +181,12 @@ public sealed class RingCodecTests(ITestOutputHelper output)
         Assert.InRange(allocated, 1, MaxBytesPerOperation);
     }
 
-    private static RingMessage? Read(byte[] bytes)
+    private static RingMessage? TryDecode(byte[] bytes)
     {
         try
         {
             var envelope = Wire.Envelope.Parser.ParseFrom(bytes);
-            return RingCodec.ToNode(envelope.From) is null || !RingCodec.TryRead(envelope.To, out _)
+            return RingCodec.ToNode(envelope.From) is null || !RingCodec.TryReadId(envelope.To, out _)
                 ? null
                 : RingCodec.Decode(envelope);
         }
@@ -185,24 +196,24 @@ public sealed class RingCodecTests(ITestOutputHelper output)
         }
     }
 
-    private static byte[] Damage(byte[] bytes, Random random)
+    private static byte[] Corrupt(byte[] bytes, Random random)
     {
-        for (var hits = random.Next(1, 4); hits > 0; hits--)
+        for (var mutations = random.Next(1, 4); mutations > 0; mutations--)
         {
-            var at = random.Next(bytes.Length);
+            var offset = random.Next(bytes.Length);
             switch (random.Next(4))
             {
                 case 0:
-                    bytes[at] ^= (byte)(1 << random.Next(8));
+                    bytes[offset] ^= (byte)(1 << random.Next(8));
                     break;
                 case 1:
-                    bytes = [.. bytes[..at], (byte)random.Next(256), .. bytes[at..]];
+                    bytes = [.. bytes[..offset], (byte)random.Next(256), .. bytes[offset..]];
                     break;
                 case 2:
-                    bytes = bytes.Length > 1 ? [.. bytes[..at], .. bytes[(at + 1)..]] : bytes;
+                    bytes = bytes.Length > 1 ? [.. bytes[..offset], .. bytes[(offset + 1)..]] : bytes;
                     break;
                 default:
-                    random.NextBytes(bytes.AsSpan(at, Math.Min(8, bytes.Length - at)));
+                    random.NextBytes(bytes.AsSpan(offset, Math.Min(8, bytes.Length - offset)));
                     break;
             }
         }

@@ -8,12 +8,12 @@ namespace Ordo.Chord.Tests.Registry;
 /// <summary>Nodes that die leave the table by themselves.</summary>
 public sealed class NodeMonitorTests : IDisposable
 {
-    private static readonly FailureDetectorOptions Quick = new()
+    private static readonly FailureDetectorOptions FastDetectorOptions = new()
     {
-        Interval = TimeSpan.FromMilliseconds(50),
-        RetryAfter = TimeSpan.FromMilliseconds(10),
-        AnswerTimeout = RegistryUnderTest.Limit,
-        FirstAnswerTimeout = TimeSpan.FromMinutes(10),
+        ProbeInterval = TimeSpan.FromMilliseconds(50),
+        RetryDelay = TimeSpan.FromMilliseconds(10),
+        ResponseTimeout = RegistryHarness.CallTimeout,
+        StartupGracePeriod = TimeSpan.FromMinutes(10),
     };
 
     private readonly TemporaryFolder _directory = new();
@@ -21,75 +21,82 @@ public sealed class NodeMonitorTests : IDisposable
     public void Dispose() => _directory.Dispose();
 
     [Fact]
-    public async Task A_node_that_died_is_taken_out_and_others_stay()
+    public async Task Removes_only_the_dead_node()
     {
-        await using var registry = await StartAsync();
-        await using var living = await NodeAsync(registry);
-        await using (var dying = await NodeAsync(registry))
+        await using var registry = await StartRegistryAsync();
+        await using var liveNode = await StartRegisteredNodeAsync(registry);
+        await using (var dyingNode = await StartRegisteredNodeAsync(registry))
         {
-            await dying.Asked;
+            await dyingNode.FirstProbeReceived;
         }
 
-        var table = await registry.WaitAsync(table => table.Nodes.Count == 1);
-        Assert.Equal(living.Id, table.Nodes[0].Id);
-        var told = await registry.ToldAsync(line => line.StartsWith("node 26 at 127.0.0.1:", StringComparison.Ordinal));
-        Assert.EndsWith("is out of the ring: nobody listens at its address.", told, StringComparison.Ordinal);
+        var table = await registry.WaitForTableAsync(table => table.Nodes.Count == 1);
+        Assert.Equal(liveNode.Id, table.Nodes[0].Id);
+        var errorLine = await registry.WaitForErrorLineAsync(line =>
+            line.StartsWith("node 26 at 127.0.0.1:", StringComparison.Ordinal)
+        );
+        Assert.EndsWith("is out of the ring: nobody listens at its address.", errorLine, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task A_node_that_does_not_answer_is_taken_out()
+    public async Task Removes_an_unresponsive_node()
     {
-        await using var registry = await StartAsync(Quick with { AnswerTimeout = TimeSpan.FromSeconds(0.3) });
-        await using var node = await NodeAsync(registry);
-        await Eventually.TrueAsync(
-            () => node.Answered.IsCompleted || registry.Table.Nodes.Count == 0,
+        await using var registry = await StartRegistryAsync(
+            FastDetectorOptions with
+            {
+                ResponseTimeout = TimeSpan.FromSeconds(0.3),
+            }
+        );
+        await using var node = await StartRegisteredNodeAsync(registry);
+        await RingWait.UntilAsync(
+            () => node.SecondProbeReceived.IsCompleted || registry.Table.Nodes.Count == 0,
             "The node is not asked."
         ); // A busy machine makes it silent already.
-        var silence = new TaskCompletionSource();
-        node.Silence = silence.Task;
-        await registry.WaitAsync(table => table.Nodes.Count == 0);
-        silence.SetResult();
+        var responseGate = new TaskCompletionSource();
+        node.ResponseGate = responseGate.Task;
+        await registry.WaitForTableAsync(table => table.Nodes.Count == 0);
+        responseGate.SetResult();
     }
 
     [Fact]
-    public async Task A_node_that_has_yet_to_listen_stays()
+    public async Task Keeps_a_node_that_has_not_started_listening()
     {
-        await using var registry = await StartAsync();
-        var address = FreeAddress.Take();
-        var id = (await registry.Peer.RegisterAsync(address, TestContext.Current.CancellationToken)).Id;
-        await using var other = await NodeAsync(registry);
-        await other.Asked;
-        await using var late = await NodeUnderTest.StartAsync(address);
-        late.Id = id;
-        await late.Asked;
+        await using var registry = await StartRegistryAsync();
+        var address = FreeAddress.Allocate();
+        var id = (await registry.Client.RegisterAsync(address, TestContext.Current.CancellationToken)).Id;
+        await using var other = await StartRegisteredNodeAsync(registry);
+        await other.FirstProbeReceived;
+        await using var lateNode = await FakeNode.StartAsync(address);
+        lateNode.Id = id;
+        await lateNode.FirstProbeReceived;
         Assert.Equal(2, registry.Table.Nodes.Count);
     }
 
     [Fact]
-    public async Task A_node_that_was_killed_and_came_again_at_its_address_has_its_new_id_alone()
+    public async Task Node_restarted_at_the_same_address_keeps_only_its_new_ID()
     {
-        await using var registry = await StartAsync();
+        await using var registry = await StartRegistryAsync();
         HostAndPort address;
-        await using (var first = await NodeAsync(registry))
+        await using (var first = await StartRegisteredNodeAsync(registry))
         {
-            await first.Asked;
+            await first.FirstProbeReceived;
             address = first.Address;
         }
 
-        await using var second = await NodeUnderTest.StartAsync(address);
-        second.Id = (await registry.Peer.RegisterAsync(address, TestContext.Current.CancellationToken)).Id;
-        var table = await registry.WaitAsync(table => table.Nodes.Count == 1);
+        await using var second = await FakeNode.StartAsync(address);
+        second.Id = (await registry.Client.RegisterAsync(address, TestContext.Current.CancellationToken)).Id;
+        var table = await registry.WaitForTableAsync(table => table.Nodes.Count == 1);
         Assert.Equal(second.Id, table.Nodes[0].Id);
         Assert.NotEqual(24, second.Id);
     }
 
-    private static async Task<NodeUnderTest> NodeAsync(RegistryUnderTest registry)
+    private static async Task<FakeNode> StartRegisteredNodeAsync(RegistryHarness registry)
     {
-        var node = await NodeUnderTest.StartAsync();
-        node.Id = (await registry.Peer.RegisterAsync(node.Address, TestContext.Current.CancellationToken)).Id;
+        var node = await FakeNode.StartAsync();
+        node.Id = (await registry.Client.RegisterAsync(node.Address, TestContext.Current.CancellationToken)).Id;
         return node;
     }
 
-    private Task<RegistryUnderTest> StartAsync(FailureDetectorOptions? detector = null) =>
-        RegistryUnderTest.StartAsync(_directory["data"], detector: detector ?? Quick);
+    private Task<RegistryHarness> StartRegistryAsync(FailureDetectorOptions? detectorOptions = null) =>
+        RegistryHarness.StartAsync(_directory["data"], detectorOptions: detectorOptions ?? FastDetectorOptions);
 }

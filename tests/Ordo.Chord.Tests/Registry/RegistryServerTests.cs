@@ -10,14 +10,14 @@ public sealed class RegistryServerTests : IDisposable
 {
     private readonly TemporaryFolder _directory = new();
 
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+    private static CancellationToken CancellationToken => TestContext.Current.CancellationToken;
 
     public void Dispose() => _directory.Dispose();
 
     [Fact]
-    public async Task Six_nodes_register_as_in_the_published_session()
+    public async Task Six_nodes_register_as_in_the_reference_session()
     {
-        await using var registry = await StartAsync();
+        await using var registry = await StartRegistryAsync();
         for (var n = 0; n < 6; n++)
         {
             await registry.RegisterAsync(n);
@@ -32,9 +32,9 @@ public sealed class RegistryServerTests : IDisposable
                 "assigned node_id=31, successor_id=2, predecessor_id=26",
                 "assigned node_id=25, successor_id=26, predecessor_id=24",
             ],
-            registry.Lines
+            registry.OutputLines
         );
-        var info = await registry.Peer.GetChordInfoAsync(Cancellation);
+        var info = await registry.Client.GetChordInfoAsync(CancellationToken);
         Assert.Equal(
             [
                 "(24, 127.0.0.1:5001)",
@@ -46,7 +46,7 @@ public sealed class RegistryServerTests : IDisposable
             ],
             info.Info
         );
-        var fingers = await registry.Peer.PopulateFingerTableAsync(24, Cancellation);
+        var fingers = await registry.Client.PopulateFingerTableAsync(24, CancellationToken);
         Assert.Equal(16, fingers.Predecessor);
         Assert.Equal(
             [
@@ -58,30 +58,30 @@ public sealed class RegistryServerTests : IDisposable
             ],
             fingers.FingerTable
         );
-        Assert.Equal("Registry", await registry.Peer.ConnectionTypeAsync(Cancellation));
+        Assert.Equal("Registry", await registry.Client.GetConnectionTypeAsync(CancellationToken));
     }
 
     [Fact]
-    public async Task Registration_tells_m_and_a_full_ring_why_there_is_no_id()
+    public async Task Register_returns_the_ID_bit_count_or_a_ring_full_error()
     {
-        await using var registry = await StartAsync(bits: 1);
-        Assert.Equal("1", (await registry.Peer.RegisterAsync(new HostAndPort("a", 1), Cancellation)).M);
+        await using var registry = await StartRegistryAsync(bits: 1);
+        Assert.Equal("1", (await registry.Client.RegisterAsync(new HostAndPort("a", 1), CancellationToken)).M);
         await registry.RegisterAsync(1);
-        var refused = await registry.Peer.RegisterAsync(new HostAndPort("a", 3), Cancellation);
-        Assert.Equal((-1, "The chord is currently full"), (refused.Id, refused.M));
-        Assert.Equal(2, registry.Lines.Length);
+        var rejected = await registry.Client.RegisterAsync(new HostAndPort("a", 3), CancellationToken);
+        Assert.Equal((-1, "The chord is currently full"), (rejected.Id, rejected.M));
+        Assert.Equal(2, registry.OutputLines.Length);
     }
 
     [Fact]
-    public async Task A_node_leaves_once()
+    public async Task Deregister_succeeds_only_once()
     {
-        await using var registry = await StartAsync();
+        await using var registry = await StartRegistryAsync();
         await registry.RegisterAsync(0);
-        var left = await registry.Peer.DeregisterAsync(24, Cancellation);
-        Assert.Equal((true, "Node 24 was deleted successfully"), (left.State, left.Message));
-        var again = await registry.Peer.DeregisterAsync(24, Cancellation);
-        Assert.Equal((false, "The node 24 is not in the chord."), (again.State, again.Message));
-        Assert.Empty((await registry.Peer.GetChordInfoAsync(Cancellation)).Info);
+        var firstResponse = await registry.Client.DeregisterAsync(24, CancellationToken);
+        Assert.Equal((true, "Node 24 was deleted successfully"), (firstResponse.State, firstResponse.Message));
+        var secondResponse = await registry.Client.DeregisterAsync(24, CancellationToken);
+        Assert.Equal((false, "The node 24 is not in the chord."), (secondResponse.State, secondResponse.Message));
+        Assert.Empty((await registry.Client.GetChordInfoAsync(CancellationToken)).Info);
     }
 
     [Theory]
@@ -91,16 +91,16 @@ public sealed class RegistryServerTests : IDisposable
     [InlineData(int.MinValue)]
     public async Task An_unknown_id_is_not_found(int id)
     {
-        await using var registry = await StartAsync();
+        await using var registry = await StartRegistryAsync();
         await registry.RegisterAsync(0);
         var failure = await Assert.ThrowsAsync<RpcException>(() =>
-            registry.Peer.PopulateFingerTableAsync(id, Cancellation)
+            registry.Client.PopulateFingerTableAsync(id, CancellationToken)
         );
         Assert.Equal(
             (StatusCode.NotFound, $"The node {id} is not in the chord."),
             (failure.StatusCode, failure.Status.Detail)
         );
-        Assert.False((await registry.Peer.DeregisterAsync(id, Cancellation)).State);
+        Assert.False((await registry.Client.DeregisterAsync(id, CancellationToken)).State);
     }
 
     [Theory]
@@ -110,112 +110,122 @@ public sealed class RegistryServerTests : IDisposable
     [InlineData("h", 0, "The port must be a number from 1 to 65535.")]
     [InlineData("h", -1, "The port must be a number from 1 to 65535.")]
     [InlineData("h", 65536, "The port must be a number from 1 to 65535.")]
-    public async Task An_address_that_is_none_is_refused(string host, int port, string detail)
+    public async Task Rejects_an_invalid_address(string host, int port, string detail)
     {
-        await using var registry = await StartAsync();
+        await using var registry = await StartRegistryAsync();
         var failure = await Assert.ThrowsAsync<RpcException>(() =>
-            registry.Peer.RegisterAsync(new HostAndPort(host, port), Cancellation)
+            registry.Client.RegisterAsync(new HostAndPort(host, port), CancellationToken)
         );
         Assert.Equal((StatusCode.InvalidArgument, detail), (failure.StatusCode, failure.Status.Detail));
         Assert.Equal(24, await registry.RegisterAsync(0));
     }
 
     [Fact]
-    public async Task What_is_for_nodes_is_refused_with_a_sentence()
+    public async Task Rejects_node_only_methods()
     {
-        await using var registry = await StartAsync();
-        var failure = await Assert.ThrowsAsync<RpcException>(() => registry.Peer.SaveAsync("k", "t", Cancellation));
+        await using var registry = await StartRegistryAsync();
+        var failure = await Assert.ThrowsAsync<RpcException>(() =>
+            registry.Client.SaveAsync("k", "t", CancellationToken)
+        );
         Assert.Equal(
             (StatusCode.Unimplemented, "This is the registry: save is for a node."),
             (failure.StatusCode, failure.Status.Detail)
         );
-        await Assert.ThrowsAsync<RpcException>(() => registry.Peer.FindAsync("k", Cancellation));
-        await Assert.ThrowsAsync<RpcException>(() => registry.Peer.RemoveAsync("k", Cancellation));
-        await Assert.ThrowsAsync<RpcException>(() => registry.Peer.GetFingerTableAsync(Cancellation));
+        await Assert.ThrowsAsync<RpcException>(() => registry.Client.FindAsync("k", CancellationToken));
+        await Assert.ThrowsAsync<RpcException>(() => registry.Client.RemoveAsync("k", CancellationToken));
+        await Assert.ThrowsAsync<RpcException>(() => registry.Client.GetFingerTableAsync(CancellationToken));
         await Assert.ThrowsAsync<RpcException>(() =>
-            registry.Peer.DeligateIdsAsync(new deligate_input(), Cancellation)
+            registry.Client.DelegateIdsAsync(new deligate_input(), CancellationToken)
         );
     }
 
     [Fact]
-    public async Task Many_that_register_at_the_same_time_get_ids_of_their_own()
+    public async Task Concurrent_registrations_get_distinct_IDs()
     {
-        await using var registry = await StartAsync(bits: 8);
+        await using var registry = await StartRegistryAsync(bits: 8);
         var ids = await Task.WhenAll(Enumerable.Range(0, 256).Select(registry.RegisterAsync));
         Assert.Equal(Enumerable.Range(0, 256), ids.Order());
-        Assert.Equal(256, registry.Lines.Length);
+        Assert.Equal(256, registry.OutputLines.Length);
         Assert.Equal(-1, await registry.RegisterAsync(256));
     }
 
     [Fact]
-    public async Task A_restart_goes_on_with_the_table_and_the_next_id()
+    public async Task Restart_restores_the_table_and_the_next_ID()
     {
-        await using (var registry = await StartAsync())
+        await using (var registry = await StartRegistryAsync())
         {
             await Task.WhenAll(registry.RegisterAsync(0), registry.RegisterAsync(1));
             await registry.RegisterAsync(2);
-            await registry.Peer.DeregisterAsync(26, Cancellation);
+            await registry.Client.DeregisterAsync(26, CancellationToken);
         }
 
-        await using var again = await StartAsync();
-        Assert.Equal([24, 2], again.Table.Nodes.Select(node => node.Id));
-        Assert.Equal(4ul, again.Table.Version);
-        Assert.Equal(16, await again.RegisterAsync(3));
-        Assert.Equal(31, await again.RegisterAsync(4));
+        await using var restarted = await StartRegistryAsync();
+        Assert.Equal([24, 2], restarted.Table.Nodes.Select(node => node.Id));
+        Assert.Equal(4ul, restarted.Table.Version);
+        Assert.Equal(16, await restarted.RegisterAsync(3));
+        Assert.Equal(31, await restarted.RegisterAsync(4));
     }
 
     [Fact]
-    public async Task A_dead_ring_is_forgotten_where_that_is_wanted()
+    public async Task Reset_option_discards_a_ring_with_no_live_nodes()
     {
-        await using (var registry = await StartAsync())
+        await using (var registry = await StartRegistryAsync())
         {
             await registry.RegisterAsync(0);
         }
 
-        await using var again = await RegistryUnderTest.StartAsync(_directory["data"], bits: 4, forgets: true);
+        await using var restarted = await RegistryHarness.StartAsync(
+            _directory["data"],
+            bits: 4,
+            resetIfAllNodesDead: true
+        );
         Assert.Equal(
             $"no node of the ring in '{_directory["data"]}' answers: a new ring begins.",
-            Assert.Single(again.Told)
+            Assert.Single(restarted.ErrorLines)
         );
-        Assert.Equal(12, await again.RegisterAsync(0));
+        Assert.Equal(12, await restarted.RegisterAsync(0));
     }
 
     [Fact]
-    public async Task A_living_ring_is_not_forgotten()
+    public async Task Reset_option_keeps_a_ring_with_a_live_node()
     {
-        await using var node = await NodeUnderTest.StartAsync();
-        await using (var registry = await StartAsync())
+        await using var node = await FakeNode.StartAsync();
+        await using (var registry = await StartRegistryAsync())
         {
             await registry.RegisterAsync(0);
-            node.Id = (await registry.Peer.RegisterAsync(node.Address, Cancellation)).Id;
+            node.Id = (await registry.Client.RegisterAsync(node.Address, CancellationToken)).Id;
         }
 
-        await using var again = await RegistryUnderTest.StartAsync(_directory["data"], forgets: true);
-        Assert.Equal([24, 26], again.Table.Nodes.Select(entry => entry.Id));
+        await using var restarted = await RegistryHarness.StartAsync(_directory["data"], resetIfAllNodesDead: true);
+        Assert.Equal([24, 26], restarted.Table.Nodes.Select(entry => entry.Id));
     }
 
     [Fact]
-    public async Task Somebody_else_at_the_address_of_a_dead_node_does_not_keep_its_ring()
+    public async Task Reset_option_ignores_a_different_node_at_a_registered_address()
     {
-        await using var node = await NodeUnderTest.StartAsync();
-        await using (var registry = await StartAsync())
+        await using var node = await FakeNode.StartAsync();
+        await using (var registry = await StartRegistryAsync())
         {
-            node.Id = 1 + (await registry.Peer.RegisterAsync(node.Address, Cancellation)).Id;
+            node.Id = 1 + (await registry.Client.RegisterAsync(node.Address, CancellationToken)).Id;
         }
 
-        await using var again = await RegistryUnderTest.StartAsync(_directory["data"], bits: 4, forgets: true);
-        Assert.Empty(again.Table.Nodes);
+        await using var restarted = await RegistryHarness.StartAsync(
+            _directory["data"],
+            bits: 4,
+            resetIfAllNodesDead: true
+        );
+        Assert.Empty(restarted.Table.Nodes);
     }
 
     [Fact]
-    public async Task A_table_of_another_size_is_one_clear_line()
+    public async Task Start_fails_when_the_stored_table_has_a_different_bit_count()
     {
-        await using (var registry = await StartAsync())
+        await using (var registry = await StartRegistryAsync())
         {
             await registry.RegisterAsync(0);
         }
 
-        var failure = await Assert.ThrowsAsync<CommandException>(() => StartAsync(bits: 6));
+        var failure = await Assert.ThrowsAsync<CommandException>(() => StartRegistryAsync(bits: 6));
         Assert.Equal(
             $"'{_directory["data"]}' holds a ring of m = 5: start the registry with 5, or give another directory with --data.",
             failure.Message
@@ -223,18 +233,18 @@ public sealed class RegistryServerTests : IDisposable
     }
 
     [Fact]
-    public async Task A_damaged_table_is_one_clear_line()
+    public async Task Start_fails_when_the_stored_table_is_corrupt()
     {
-        await using (var registry = await StartAsync())
+        await using (var registry = await StartRegistryAsync())
         {
             await registry.RegisterAsync(0);
         }
 
         var file = Path.Combine(_directory["data"], "table");
-        var bytes = await File.ReadAllBytesAsync(file, Cancellation);
+        var bytes = await File.ReadAllBytesAsync(file, CancellationToken);
         bytes[^1] ^= 1;
-        await File.WriteAllBytesAsync(file, bytes, Cancellation);
-        var failure = await Assert.ThrowsAsync<CommandException>(() => StartAsync());
+        await File.WriteAllBytesAsync(file, bytes, CancellationToken);
+        var failure = await Assert.ThrowsAsync<CommandException>(() => StartRegistryAsync());
         Assert.Contains(
             "is damaged: its checksum does not fit its content. Remove that directory",
             failure.Message,
@@ -244,28 +254,29 @@ public sealed class RegistryServerTests : IDisposable
     }
 
     [Fact]
-    public async Task A_directory_serves_one_registry_at_a_time()
+    public async Task Data_directory_is_locked_while_a_registry_runs()
     {
-        await using (var registry = await StartAsync())
+        await using (var registry = await StartRegistryAsync())
         {
-            var failure = await Assert.ThrowsAsync<CommandException>(() => StartAsync());
+            var failure = await Assert.ThrowsAsync<CommandException>(() => StartRegistryAsync());
             Assert.Contains("is in use", failure.Message, StringComparison.Ordinal);
         }
 
-        await using var again = await StartAsync();
+        await using var restarted = await StartRegistryAsync();
     }
 
     [Fact]
-    public async Task A_port_that_is_taken_is_one_clear_line_and_frees_the_directory()
+    public async Task Start_fails_on_a_port_in_use_and_releases_the_directory()
     {
-        await using var registry = await StartAsync();
+        await using var registry = await StartRegistryAsync();
         var options = new RegistryOptions(registry.Address, 5, _directory["other"]);
-        var failure = await Assert.ThrowsAsync<PortException>(() =>
+        var failure = await Assert.ThrowsAsync<ListenException>(() =>
             RegistryServer.StartAsync(options, _ => { }, _ => { })
         );
         Assert.Equal($"{registry.Address} is taken: stop what listens there, or choose another port.", failure.Message);
-        await using var other = await RegistryUnderTest.StartAsync(_directory["other"]);
+        await using var other = await RegistryHarness.StartAsync(_directory["other"]);
     }
 
-    private Task<RegistryUnderTest> StartAsync(int bits = 5) => RegistryUnderTest.StartAsync(_directory["data"], bits);
+    private Task<RegistryHarness> StartRegistryAsync(int bits = 5) =>
+        RegistryHarness.StartAsync(_directory["data"], bits);
 }

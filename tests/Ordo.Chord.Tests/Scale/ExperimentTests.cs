@@ -13,66 +13,74 @@ public sealed class ExperimentTests
 {
     private const ulong Seed = 1;
 
-    private static readonly int Nodes = TestRun.Rounds(defaultTier: 200, higherTiers: 500);
-    private static readonly Ordo.Chord.Simulator.Experiments.Scale Small = new(Nodes, Seed, TextWriter.Null);
+    private static readonly int NodeCount = TestRun.ChooseRounds(defaultTier: 200, higherTiers: 500);
+    private static readonly Ordo.Chord.Simulator.Experiments.ExperimentScale SmallScale = new(
+        NodeCount,
+        Seed,
+        TextWriter.Null
+    );
 
     [Fact]
-    public void Mean_paths_stay_below_half_the_logarithm_and_a_half() => HoldsAndCanBeRead(new PathLength(), bars: 1);
+    public void Mean_path_length_stays_below_half_log_N_plus_one_half() =>
+        RunAndVerify(new PathLengthExperiment(), targetCount: 1);
 
     [Fact]
-    public void After_half_of_the_nodes_died_at_once_every_lookup_finds_the_first_living_node() =>
-        HoldsAndCanBeRead(new MassFailure(), bars: 1);
+    public void Lookups_find_the_first_live_successor_after_half_the_nodes_fail() =>
+        RunAndVerify(new MassFailureExperiment(), targetCount: 1);
 
     [Fact]
-    public void While_nodes_join_and_crash_every_lookup_finds_the_owner() =>
-        HoldsAndCanBeRead(new Churn(0.10), bars: 2);
+    public void Lookups_find_the_owner_under_churn() => RunAndVerify(new ChurnExperiment(0.10), targetCount: 2);
 
     [Fact]
-    public void Keys_spread_as_places_by_chance_let_them()
+    public void Key_distribution_matches_random_placement()
     {
-        var section = HoldsAndCanBeRead(new KeysPerNode(), bars: 0);
+        var section = RunAndVerify(new KeysPerNodeExperiment(), targetCount: 0);
 
         Assert.Equal(10, section.Tables[0].Rows.Count);
         Assert.All(section.Tables[0].Rows, row => Assert.Equal("0", row[2]));
     }
 
     [Fact]
-    public void Virtual_nodes_even_the_keys_out()
+    public void Virtual_nodes_balance_the_key_distribution()
     {
-        var table = Assert.Single(HoldsAndCanBeRead(new VirtualNodes(), bars: 0).Tables);
+        var table = Assert.Single(RunAndVerify(new VirtualNodesExperiment(), targetCount: 0).Tables);
 
-        Assert.Equal(0, Times(table.Rows[0][1]), 1);
-        Assert.InRange(Times(table.Rows[^1][1]), 0.4, 0.7);
+        Assert.Equal(0, ParseMultiplier(table.Rows[0][1]), 1);
+        Assert.InRange(ParseMultiplier(table.Rows[^1][1]), 0.4, 0.7);
         Assert.True(
-            Times(table.Rows[^1][3]) < Times(table.Rows[0][3]) / 2,
+            ParseMultiplier(table.Rows[^1][3]) < ParseMultiplier(table.Rows[0][3]) / 2,
             $"seed {Seed}: {table.Rows[0][3]} with one place, {table.Rows[^1][3]} with twenty"
         );
 
-        static double Times(string cell) => double.Parse(cell[..^1], System.Globalization.CultureInfo.InvariantCulture);
+        static double ParseMultiplier(string cell) =>
+            double.Parse(cell[..^1], System.Globalization.CultureInfo.InvariantCulture);
     }
 
     [Fact]
-    public void The_same_seed_writes_the_same_page()
+    public void Same_seed_produces_the_same_report()
     {
-        Assert.Equal(Page(), Page());
+        Assert.Equal(RenderPage(), RenderPage());
 
-        static string Page() => ScaleDocument.Page(Small, [new PathLength().Run(Small)]);
+        static string RenderPage() =>
+            ExperimentReport.FormatMarkdown(SmallScale, [new PathLengthExperiment().Run(SmallScale)]);
     }
 
-    private static Section HoldsAndCanBeRead(Experiment experiment, int bars)
+    private static ReportSection RunAndVerify(Experiment experiment, int targetCount)
     {
-        var section = experiment.Run(Small);
-        var page = ScaleDocument.Page(Small, [section]);
+        var section = experiment.Run(SmallScale);
+        var page = ExperimentReport.FormatMarkdown(SmallScale, [section]);
 
-        Assert.Equal(bars, section.Bars.Count);
-        Assert.All(section.Bars, bar =>
-            Assert.True(bar.Holds, $"seed {Seed}, {bar.What}: {bar.Ours}, not {bar.Limit}")
+        Assert.Equal(targetCount, section.Criteria.Count);
+        Assert.All(section.Criteria, target =>
+            Assert.True(target.IsMet, $"seed {Seed}, {target.Description}: {target.Measured}, not {target.Target}")
         );
-        Assert.All(section.Tables, table => Assert.All(table.Rows, row => Assert.Equal(table.Head.Count, row.Count)));
-        Assert.All(section.Figures, figure =>
+        Assert.All(section.Tables, table =>
+            Assert.All(table.Rows, row => Assert.Equal(table.Headers.Count, row.Count))
+        );
+        Assert.All(section.Charts, figure =>
         {
-            Assert.Contains($"]({figure.File})", page, StringComparison.Ordinal);
-            Assert.Equal("svg", XDocument.Parse(SvgChart.Write(figure.Chart)).Root!.Name.LocalName);
+            Assert.Contains($"]({figure.FileName})", page, StringComparison.Ordinal);
+            Assert.Equal("svg", XDocument.Parse(SvgChartRenderer.Render(figure.Chart)).Root!.Name.LocalName);
         });
         return section;
     }

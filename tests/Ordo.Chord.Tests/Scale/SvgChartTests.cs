@@ -11,10 +11,16 @@ public sealed class SvgChartTests
     private static readonly XNamespace Svg = "http://www.w3.org/2000/svg";
 
     [Fact]
-    public void A_chart_names_itself_and_follows_the_readers_screen()
+    public void Chart_has_accessible_labels_and_supports_dark_mode()
     {
-        var root = Draw(
-            Of(new ChartLine("a < b & \"c\"", LineKind.Measured, [new ChartPoint(0, 1, 0, 2), new ChartPoint(4, 3)]))
+        var root = Render(
+            CreateChart(
+                new ChartLine(
+                    "a < b & \"c\"",
+                    ChartLineKind.Measured,
+                    [new ChartPoint(0, 1, 0, 2), new ChartPoint(4, 3)]
+                )
+            )
         );
 
         Assert.Equal("img", root.Attribute("role")!.Value);
@@ -27,25 +33,25 @@ public sealed class SvgChartTests
     }
 
     [Fact]
-    public void Only_measured_lines_have_marks()
+    public void Only_measured_lines_have_markers()
     {
         ChartPoint[] points = [new(0, 0), new(1, 1), new(2, 4)];
 
-        Assert.Equal(points.Length + 1, Marks(LineKind.Measured));
-        Assert.Equal(0, Marks(LineKind.Reference));
+        Assert.Equal(points.Length + 1, CountMarkers(ChartLineKind.Measured));
+        Assert.Equal(0, CountMarkers(ChartLineKind.Reference));
 
-        int Marks(LineKind kind) =>
-            Draw(Of(new ChartLine("line", kind, points)))
+        int CountMarkers(ChartLineKind kind) =>
+            Render(CreateChart(new ChartLine("line", kind, points)))
                 .Descendants(Svg + "path")
                 .Count(static path => path.Attribute("class")!.Value.StartsWith("mark", StringComparison.Ordinal));
     }
 
     [Fact]
-    public void More_lines_than_can_be_told_apart_are_refused()
+    public void Rejects_a_chart_with_too_many_lines()
     {
-        var line = new ChartLine("line", LineKind.Measured, [new ChartPoint(0, 0)]);
+        var line = new ChartLine("line", ChartLineKind.Measured, [new ChartPoint(0, 0)]);
 
-        Assert.Throws<ArgumentOutOfRangeException>(() => Draw(Of(line, line, line, line, line)));
+        Assert.Throws<ArgumentOutOfRangeException>(() => Render(CreateChart(line, line, line, line, line)));
     }
 
     [Theory]
@@ -54,18 +60,23 @@ public sealed class SvgChartTests
     [InlineData(17, 1, 0, 20)]
     [InlineData(480, 1, 0, 500)]
     [InlineData(1_000, 1, 0, 1_000)]
-    public void An_axis_reaches_over_its_values_in_few_round_steps(double reach, double scale, double from, double to)
+    public void Axis_covers_its_values_with_a_few_round_ticks(
+        double maxValue,
+        double scale,
+        double expectedMin,
+        double expectedMax
+    )
     {
-        var axis = ChartAxis.FromZero("label", reach, scale: scale);
+        var axis = ChartAxis.FromZero("label", maxValue, scale: scale);
 
-        Assert.Equal(from, axis.Min);
-        Assert.Equal(to, axis.Max, 9);
+        Assert.Equal(expectedMin, axis.Min);
+        Assert.Equal(expectedMax, axis.Max, 9);
         Assert.InRange(axis.Ticks.Count, 3, 9);
         Assert.Equal(axis.Max, axis.Ticks[^1].Value, 9);
     }
 
-    private static Chart Of(params ChartLine[] lines) =>
+    private static Chart CreateChart(params ChartLine[] lines) =>
         new("What & how", "In a sentence.", ChartAxis.FromZero("x", 4), ChartAxis.FromZero("y", 4), lines);
 
-    private static XElement Draw(Chart chart) => XDocument.Parse(SvgChart.Write(chart)).Root!;
+    private static XElement Render(Chart chart) => XDocument.Parse(SvgChartRenderer.Render(chart)).Root!;
 }

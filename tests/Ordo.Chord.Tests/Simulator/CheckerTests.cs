@@ -12,137 +12,161 @@ namespace Ordo.Chord.Tests.Simulator;
 public sealed class CheckerTests
 {
     [Fact]
-    public void A_node_that_is_left_out_is_seen_by_OneRing_and_OrderedSuccessorLists()
+    public void Ring_and_successor_list_checkers_detect_a_skipped_node()
     {
-        var ring = new SmallWorld();
-        var nodes = ring.Grow(5);
-        Assert.Null(ring.Problem);
-        nodes[0].Machine.Table.Forget(nodes[0].Machine.Table.Successor);
+        var ring = new SimulatedRingHarness();
+        var nodes = ring.CreateNodes(5);
+        Assert.Null(ring.Violation);
+        nodes[0].Machine.Table.Remove(nodes[0].Machine.Table.Successor);
         Assert.Contains(
             "behind it instead of",
-            new OneRing().Problem(new RingView(ring.World)),
+            new SingleRingChecker().Validate(new GlobalRingState(ring.World)),
             StringComparison.Ordinal
         );
-        Assert.NotNull(new OrderedSuccessorLists().Problem(new RingView(ring.World)));
+        Assert.NotNull(new SuccessorListChecker().Validate(new GlobalRingState(ring.World)));
     }
 
     [Fact]
-    public void A_copy_too_few_too_many_or_too_old_is_seen_by_KeysOnTheirHolders()
+    public void Replica_checker_detects_missing_extra_and_stale_replicas()
     {
-        var ring = new SmallWorld();
-        var nodes = ring.Grow(6);
-        ring.Save(nodes[0], 1);
-        var view = new RingView(ring.World);
-        var name = new EntryName(RingSpace.Sha1.PlaceOf("key 0"), "key 0");
-        var holders = nodes.Where(node => node.Machine.Store.Find(name) is not null).ToList();
-        var other = nodes.Find(node => node.Machine.Store.Find(name) is null)!;
-        var entry = holders[0].Machine.Store.Find(name)!;
-        Assert.Equal(3, holders.Count);
-        Assert.Null(new KeysOnTheirHolders().Problem(view));
+        var ring = new SimulatedRingHarness();
+        var nodes = ring.CreateNodes(6);
+        ring.SaveKeys(nodes[0], 1);
+        var view = new GlobalRingState(ring.World);
+        var name = new EntryName(IdSpace.Sha1.HashKey("key 0"), "key 0");
+        var replicas = nodes.Where(node => node.Machine.Store.Find(name) is not null).ToList();
+        var nonReplica = nodes.Find(node => node.Machine.Store.Find(name) is null)!;
+        var entry = replicas[0].Machine.Store.Find(name)!;
+        Assert.Equal(3, replicas.Count);
+        Assert.Null(new ReplicaPlacementChecker().Validate(view));
 
-        other.Machine.Store.Merge(entry, default);
-        Assert.NotNull(new KeysOnTheirHolders().Problem(view));
-        other.Machine.Store.Drop(entry);
-        holders[1].Machine.Store.Drop(entry);
-        Assert.NotNull(new KeysOnTheirHolders().Problem(view));
-        holders[1].Machine.Store.Merge(Entry.After(entry, name, "newer", 5, 0), default);
-        Assert.NotNull(new KeysOnTheirHolders().Problem(view));
+        nonReplica.Machine.Store.Merge(entry, default);
+        Assert.NotNull(new ReplicaPlacementChecker().Validate(view));
+        nonReplica.Machine.Store.Delete(entry);
+        replicas[1].Machine.Store.Delete(entry);
+        Assert.NotNull(new ReplicaPlacementChecker().Validate(view));
+        replicas[1].Machine.Store.Merge(StoreEntry.CreateNextVersion(entry, name, "newer", 5, 0), default);
+        Assert.NotNull(new ReplicaPlacementChecker().Validate(view));
     }
 
     [Fact]
-    public void A_ring_that_answers_wrongly_is_seen_by_LookupsFindOwners()
+    public void Lookup_checker_detects_a_wrong_owner()
     {
-        var ring = new SmallWorld();
-        var nodes = PerfectRing.Build(ring.World, 3);
-        nodes[1].Do((node, now) => node.Place(now, nodes[1].Self, [nodes[2].Self, nodes[0].Self], []));
-        Assert.Throws<Violation>(() => LookupsFindOwners.Check(ring.World, new SeededRandom(1), 20));
+        var ring = new SimulatedRingHarness();
+        var nodes = StableRingBuilder.Build(ring.World, 3);
+        nodes[1]
+            .Execute(
+                (node, now) => node.InitializeRoutingTable(now, nodes[1].Self, [nodes[2].Self, nodes[0].Self], [])
+            );
+        Assert.Throws<InvariantViolationException>(() => LookupChecker.Check(ring.World, new SeededRandom(1), 20));
     }
 
     [Fact]
-    public void Histories_are_told_apart_by_LinearizableKeys()
+    public void Linearizability_checker_accepts_only_linearizable_histories()
     {
-        var put = Done(OperationKind.Put, "1", 0, 10);
-        var late = Done(OperationKind.Put, "2", 20, 30);
-        Assert.True(LinearizableKeys.IsLinearizable([put, late, Read("2", 40, 50)]));
-        Assert.False(LinearizableKeys.IsLinearizable([put, late, Read("1", 40, 50)]));
-        Assert.False(LinearizableKeys.IsLinearizable([put, Read(null, 40, 50)]));
+        var put = CreateCompletedOperation(OperationKind.Put, "1", 0, 10);
+        var laterPut = CreateCompletedOperation(OperationKind.Put, "2", 20, 30);
+        Assert.True(KeyLinearizabilityChecker.IsLinearizable([put, laterPut, CreateRead("2", 40, 50)]));
+        Assert.False(KeyLinearizabilityChecker.IsLinearizable([put, laterPut, CreateRead("1", 40, 50)]));
+        Assert.False(KeyLinearizabilityChecker.IsLinearizable([put, CreateRead(null, 40, 50)]));
         Assert.True(
-            LinearizableKeys.IsLinearizable([
+            KeyLinearizabilityChecker.IsLinearizable([
                 put,
-                Done(OperationKind.Put, "2", 5, 30),
-                Read("1", 12, 20),
-                Read("2", 15, 40),
+                CreateCompletedOperation(OperationKind.Put, "2", 5, 30),
+                CreateRead("1", 12, 20),
+                CreateRead("2", 15, 40),
             ])
         );
         Assert.False(
-            LinearizableKeys.IsLinearizable([
+            KeyLinearizabilityChecker.IsLinearizable([
                 put,
-                Done(OperationKind.Put, "2", 12, 30),
-                Read("2", 13, 15),
-                Read("1", 16, 18),
+                CreateCompletedOperation(OperationKind.Put, "2", 12, 30),
+                CreateRead("2", 13, 15),
+                CreateRead("1", 16, 18),
             ])
         );
-        Assert.False(LinearizableKeys.IsLinearizable([put, Done(OperationKind.Save, "2", 20, 30)]));
+        Assert.False(
+            KeyLinearizabilityChecker.IsLinearizable([
+                put,
+                CreateCompletedOperation(OperationKind.PutIfAbsent, "2", 20, 30),
+            ])
+        );
 
         // An operation without an end may have been done at any time, or never; one that was refused never was.
-        var open = new KeyOperation(OperationKind.Remove, null, new Instant(20));
-        Assert.True(LinearizableKeys.IsLinearizable([put, open, Read("1", 30, 40), Read(null, 50, 60)]));
-        Assert.False(LinearizableKeys.IsLinearizable([put, open, Read(null, 30, 40), Read("1", 50, 60)]));
-        var refused = new KeyOperation(OperationKind.Remove, null, new Instant(20));
-        refused.Finish(new Instant(25), OutcomeKind.Refused, null);
-        Assert.False(LinearizableKeys.IsLinearizable([put, refused, Read(null, 30, 40)]));
+        var pending = new KeyOperation(OperationKind.Remove, null, new Instant(20));
+        Assert.True(
+            KeyLinearizabilityChecker.IsLinearizable([put, pending, CreateRead("1", 30, 40), CreateRead(null, 50, 60)])
+        );
+        Assert.False(
+            KeyLinearizabilityChecker.IsLinearizable([put, pending, CreateRead(null, 30, 40), CreateRead("1", 50, 60)])
+        );
+        var rejected = new KeyOperation(OperationKind.Remove, null, new Instant(20));
+        rejected.Complete(new Instant(25), OutcomeKind.Rejected, null);
+        Assert.False(KeyLinearizabilityChecker.IsLinearizable([put, rejected, CreateRead(null, 30, 40)]));
     }
 
     [Fact]
-    public void What_comes_back_or_is_lost_after_a_partition_is_seen_by_NothingReturns()
+    public void Detects_values_resurrected_or_lost_after_a_partition()
     {
-        var split = new Instant(100);
-        var put = Done(OperationKind.Put, "1", 0, 10);
-        var over = Done(OperationKind.Put, "2", 20, 30);
-        Assert.Null(NothingReturns.Problem([put, over], split, "2"));
-        Assert.NotNull(NothingReturns.Problem([put, over], split, "1"));
-        Assert.NotNull(NothingReturns.Problem([put], split, null));
-        Assert.NotNull(NothingReturns.Problem([put], split, "3"));
+        var partitionTime = new Instant(100);
+        var put = CreateCompletedOperation(OperationKind.Put, "1", 0, 10);
+        var overwrite = CreateCompletedOperation(OperationKind.Put, "2", 20, 30);
+        Assert.Null(PartitionSafetyChecker.ValidateFinalText([put, overwrite], partitionTime, "2"));
+        Assert.NotNull(PartitionSafetyChecker.ValidateFinalText([put, overwrite], partitionTime, "1"));
+        Assert.NotNull(PartitionSafetyChecker.ValidateFinalText([put], partitionTime, null));
+        Assert.NotNull(PartitionSafetyChecker.ValidateFinalText([put], partitionTime, "3"));
 
         // One side says that the key exists, and the other one saves it: both may be, once the network is broken.
-        var exists = new KeyOperation(OperationKind.Save, "3", new Instant(110));
-        exists.Finish(new Instant(120), OutcomeKind.Exists, null);
-        Assert.Null(NothingReturns.Problem([put, exists], split, "3"));
-        Assert.NotNull(NothingReturns.Problem([put, exists], new Instant(200), "3"));
-        Assert.NotNull(NothingReturns.Problem([put, Done(OperationKind.Remove, null, 20, 30)], split, "1"));
-        Assert.Null(NothingReturns.Problem([put, Done(OperationKind.Remove, null, 120, 130)], split, "1"));
+        var exists = new KeyOperation(OperationKind.PutIfAbsent, "3", new Instant(110));
+        exists.Complete(new Instant(120), OutcomeKind.AlreadyExists, null);
+        Assert.Null(PartitionSafetyChecker.ValidateFinalText([put, exists], partitionTime, "3"));
+        Assert.NotNull(PartitionSafetyChecker.ValidateFinalText([put, exists], new Instant(200), "3"));
+        Assert.NotNull(
+            PartitionSafetyChecker.ValidateFinalText(
+                [put, CreateCompletedOperation(OperationKind.Remove, null, 20, 30)],
+                partitionTime,
+                "1"
+            )
+        );
+        Assert.Null(
+            PartitionSafetyChecker.ValidateFinalText(
+                [put, CreateCompletedOperation(OperationKind.Remove, null, 120, 130)],
+                partitionTime,
+                "1"
+            )
+        );
     }
 
     [Fact]
-    public void A_handover_that_fails_is_a_violation()
+    public void Failed_handover_is_a_violation()
     {
-        var ring = new SmallWorld();
-        ring.Save(ring.Grow(1)[0], 10);
-        new Faults(
+        var ring = new SimulatedRingHarness();
+        ring.SaveKeys(ring.CreateNodes(1)[0], 10);
+        new ChurnFaultInjector(
             ring.World,
-            ChurnProfile.Draw(1) with
+            ChurnProfile.CreateRandom(1) with
             {
                 Options = ring.World.Options,
-                VirtualNodes = 1,
+                VirtualNodesPerHost = 1,
             }
-        ).LeaveRightAfterJoin();
-        ring.World.Network.Profile = new NetworkProfile { Loss = 1 };
+        ).LeaveImmediatelyAfterJoin();
+        ring.World.Network.Profile = new NetworkProfile { LossChance = 1 };
 
-        var violation = Assert.Throws<Violation>(() => ring.World.Run(TimeSpan.FromSeconds(15)));
+        var violation = Assert.Throws<InvariantViolationException>(() => ring.World.RunFor(TimeSpan.FromSeconds(15)));
         Assert.Contains("could not hand over its keys", violation.Message, StringComparison.Ordinal);
     }
 
-    private static KeyOperation Done(OperationKind kind, string? text, long begin, long end)
+    private static KeyOperation CreateCompletedOperation(OperationKind kind, string? text, long start, long end)
     {
-        var operation = new KeyOperation(kind, text, new Instant(begin));
-        operation.Finish(new Instant(end), OutcomeKind.Done, null);
+        var operation = new KeyOperation(kind, text, new Instant(start));
+        operation.Complete(new Instant(end), OutcomeKind.Success, null);
         return operation;
     }
 
-    private static KeyOperation Read(string? told, long begin, long end)
+    private static KeyOperation CreateRead(string? text, long start, long end)
     {
-        var operation = new KeyOperation(OperationKind.Get, null, new Instant(begin));
-        operation.Finish(new Instant(end), told is null ? OutcomeKind.Absent : OutcomeKind.Done, told);
+        var operation = new KeyOperation(OperationKind.Get, null, new Instant(start));
+        operation.Complete(new Instant(end), text is null ? OutcomeKind.NotFound : OutcomeKind.Success, text);
         return operation;
     }
 }

@@ -26,8 +26,8 @@ public sealed class ChurnTests
     public void Seeds_that_once_failed_violate_no_invariant(int seed, string? mode)
     {
         var run = ChurnRun.Run((ulong)seed, mode is null ? null : Enum.Parse<ChurnMode>(mode));
-        Assert.True(run.Violation is null, run.Violation is null ? "" : run.Failure);
-        Assert.True(run.Operations > 500, $"only {run.Operations} operations");
+        Assert.True(run.Violation is null, run.Violation is null ? "" : run.FailureMessage);
+        Assert.True(run.OperationCount > 500, $"only {run.OperationCount} operations");
     }
 
     /// <summary>
@@ -42,9 +42,9 @@ public sealed class ChurnTests
     [InlineData(99640936, null, true)]
     public void Seeds_that_once_lost_keys_violate_no_invariant(int seed, string? mode, bool startsWithOneHost)
     {
-        var profile = ChurnProfile.Draw((ulong)seed, mode is null ? null : Enum.Parse<ChurnMode>(mode));
+        var profile = ChurnProfile.CreateRandom((ulong)seed, mode is null ? null : Enum.Parse<ChurnMode>(mode));
         var run = ChurnRun.Run((ulong)seed, profile with { StartsWithOneHost = startsWithOneHost });
-        Assert.True(run.Violation is null, run.Violation is null ? "" : run.Failure);
+        Assert.True(run.Violation is null, run.Violation is null ? "" : run.FailureMessage);
     }
 
     [Theory]
@@ -53,26 +53,29 @@ public sealed class ChurnTests
     [InlineData("Split")]
     public void Random_churn_violates_no_invariant(string mode)
     {
-        foreach (var seed in TestSeed.Range(TestRun.Rounds(defaultTier: 1, higherTiers: 4)))
+        foreach (var seed in TestSeed.GetSeeds(TestRun.ChooseRounds(defaultTier: 1, higherTiers: 4)))
         {
             var run = ChurnRun.Run(seed, Enum.Parse<ChurnMode>(mode));
-            Assert.True(run.Violation is null, run.Violation is null ? "" : run.Failure);
+            Assert.True(run.Violation is null, run.Violation is null ? "" : run.FailureMessage);
         }
     }
 
     [Fact]
     public void The_same_seed_gives_the_same_run()
     {
-        var (one, other) = (ChurnRun.Run(5, ChurnMode.Calm), ChurnRun.Run(5, ChurnMode.Calm));
-        Assert.Equal((one.Events, one.Messages, one.Operations), (other.Events, other.Messages, other.Operations));
+        var (first, second) = (ChurnRun.Run(5, ChurnMode.Reliable), ChurnRun.Run(5, ChurnMode.Reliable));
+        Assert.Equal(
+            (first.EventCount, first.MessageCount, first.OperationCount),
+            (second.EventCount, second.MessageCount, second.OperationCount)
+        );
     }
 
     [Fact]
-    public void A_fault_that_never_happened_is_named()
+    public void Totals_list_faults_that_were_never_injected()
     {
         var totals = new ChurnTotals();
-        totals.Add(ChurnRun.Run(4, ChurnMode.Calm));
-        Assert.Contains("partition", totals.Missing());
-        Assert.Contains("message lost", totals.Missing());
+        totals.Add(ChurnRun.Run(4, ChurnMode.Reliable));
+        Assert.Contains("partition", totals.GetMissingFaultKinds());
+        Assert.Contains("message lost", totals.GetMissingFaultKinds());
     }
 }

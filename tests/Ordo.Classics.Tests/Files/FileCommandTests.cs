@@ -6,7 +6,7 @@ namespace Ordo.Classics.Tests.Files;
 public sealed class FileCommandTests
 {
     [Fact]
-    public void A_command_that_is_not_UTF8_is_rejected()
+    public void Rejects_a_command_that_is_not_UTF8()
     {
         var request = Convert.ToBase64String([.. "create caf"u8, 0xE9]);
         Assert.False(FileCommand.TryParse(Base64Message.Decode(request)![0], out _));

@@ -8,29 +8,33 @@ public sealed class FilesNodeTests
     private readonly ScriptedCluster _cluster = new();
 
     [Fact]
-    public void The_highest_number_wins_among_equal_histories()
+    public void Highest_server_number_wins_among_equal_histories()
     {
         _cluster.Start(0, 1, 2);
 
         Assert.Equal(2, _cluster.Leader);
-        Assert.Contains((0, 2, new Election(new Rank(0, default))), _cluster.Sent);
-        Assert.Contains((2, 0, new HigherId(new Rank(2, default))), _cluster.Sent);
-        Assert.Contains((0, 2, new LowerId(new Rank(0, default))), _cluster.Sent);
+        Assert.Contains((0, 2, new ElectionRequest(new ElectionRank(0, default))), _cluster.SentMessages);
+        Assert.Contains((2, 0, new HigherIdResponse(new ElectionRank(2, default))), _cluster.SentMessages);
+        Assert.Contains((0, 2, new LowerIdResponse(new ElectionRank(0, default))), _cluster.SentMessages);
         Assert.Contains(
-            (2, 0, new Coordinator(new Rank(2, default), IsEstablished: false, _cluster.TokenOf(2))),
-            _cluster.Sent
+            (
+                2,
+                0,
+                new CoordinatorMessage(new ElectionRank(2, default), IsEstablished: false, _cluster.GetLeaderToken(2))
+            ),
+            _cluster.SentMessages
         );
     }
 
     [Fact]
-    public void A_change_survives_if_only_the_dead_leader_knew_that_it_was_committed()
+    public void Change_survives_if_only_the_crashed_leader_knew_it_was_committed()
     {
         _cluster.Start(0, 1, 2);
-        _cluster.Drops = (_, to, message) =>
+        _cluster.ShouldDrop = (_, to, message) =>
             message is TransactionCommit || (message is TransactionProposal && to == 1);
         Assert.Contains("CREATED", _cluster.Execute(2, "create a"));
 
-        _cluster.Drops = (_, _, _) => false;
+        _cluster.ShouldDrop = (_, _, _) => false;
         _cluster.Kill(2);
         _cluster.Run(seconds: 2);
 
@@ -39,39 +43,39 @@ public sealed class FilesNodeTests
     }
 
     [Fact]
-    public void A_stale_winner_of_the_election_does_not_lead()
+    public void Election_winner_with_a_stale_history_does_not_become_leader()
     {
         _cluster.Start(0, 1, 2);
         _cluster.Kill(1);
         _cluster.Execute(2, "create a");
         _cluster.Kill(2);
 
-        _cluster.Drops = (from, _, message) => from == 0 && message is ElectionMessage;
-        _cluster.Sent.Clear();
+        _cluster.ShouldDrop = (from, _, message) => from == 0 && message is ElectionMessage;
+        _cluster.SentMessages.Clear();
         _cluster.Start(1);
 
-        Assert.Contains(_cluster.Sent, sent => sent is (1, 0, Coordinator));
-        Assert.DoesNotContain(_cluster.Sent, sent => sent is (0, 1, FollowerInfo));
-        _cluster.Drops = (_, _, _) => false;
+        Assert.Contains(_cluster.SentMessages, sent => sent is (1, 0, CoordinatorMessage));
+        Assert.DoesNotContain(_cluster.SentMessages, sent => sent is (0, 1, FollowerInfo));
+        _cluster.ShouldDrop = (_, _, _) => false;
         Assert.Contains("ALREADY EXISTS", _cluster.Execute(1, "create a"));
     }
 
     [Fact]
-    public void A_leader_resigns_if_a_follower_has_a_more_recent_history()
+    public void Leader_steps_down_if_a_follower_has_a_more_recent_history()
     {
         _cluster.Start(2);
-        var token = _cluster.TokenOf(2);
-        _cluster.Sent.Clear();
+        var token = _cluster.GetLeaderToken(2);
+        _cluster.SentMessages.Clear();
 
-        _cluster.Deliver(0, 2, new FollowerInfo(new Rank(0, new Zxid(1, 5)), 1, AcceptedEpoch: 1, 0, 0, token));
+        _cluster.Deliver(0, 2, new FollowerInfo(new ElectionRank(0, new Zxid(1, 5)), 1, AcceptedEpoch: 1, 0, 0, token));
         _cluster.Run(seconds: 0.1);
 
-        Assert.DoesNotContain(_cluster.Sent, sent => sent.Message is NewEpoch);
-        Assert.Contains(_cluster.Sent, sent => sent.Message is Election);
+        Assert.DoesNotContain(_cluster.SentMessages, sent => sent.Message is NewEpoch);
+        Assert.Contains(_cluster.SentMessages, sent => sent.Message is ElectionRequest);
     }
 
     [Fact]
-    public void A_restart_of_a_follower_does_not_change_the_leader()
+    public void Follower_restart_does_not_change_the_leader()
     {
         _cluster.Start(0, 1);
         _cluster.Start(2);
@@ -79,33 +83,33 @@ public sealed class FilesNodeTests
         _cluster.Start(2);
 
         Assert.Contains("CREATED", _cluster.Execute(2, "create a"));
-        Assert.All(_cluster.Sent.Where(sent => sent.Message is NewLeader), sent => Assert.Equal(1, sent.From));
+        Assert.All(_cluster.SentMessages.Where(sent => sent.Message is NewLeader), sent => Assert.Equal(1, sent.From));
     }
 
     [Theory]
     [InlineData(nameof(TransactionRequest))]
-    [InlineData(nameof(TransactionAcknowledge))]
-    public void A_command_in_flight_during_a_failover_is_applied_once(string lostMessage)
+    [InlineData(nameof(TransactionAck))]
+    public void Command_in_flight_during_a_failover_is_applied_once(string lostMessage)
     {
         _cluster.Start(0, 1, 2);
         _cluster.Execute(0, "create a");
-        _cluster.Drops = (_, to, message) => to == 2 && message.GetType().Name == lostMessage;
+        _cluster.ShouldDrop = (_, to, message) => to == 2 && message.GetType().Name == lostMessage;
         var first = _cluster.Send(0, "append a x");
         var second = _cluster.Send(0, "append a x");
 
         _cluster.Kill(2);
 
-        Assert.Contains("WROTE", _cluster.ResponseTo(first));
-        Assert.Contains("WROTE", _cluster.ResponseTo(second));
+        Assert.Contains("WROTE", _cluster.WaitForResponse(first));
+        Assert.Contains("WROTE", _cluster.WaitForResponse(second));
         Assert.Equal("SERVER: READING FILE 'a':\nx\nx\n", _cluster.Execute(0, "read a"));
     }
 
     [Fact]
-    public void A_minority_serves_reads_and_says_whether_a_change_was_sent()
+    public void Minority_serves_reads_and_reports_outcome_unknown_or_no_quorum_for_writes()
     {
         _cluster.Start(0, 1, 2);
         _cluster.Execute(0, "create a");
-        _cluster.Drops = (from, to, _) => from == 0 || to == 0;
+        _cluster.ShouldDrop = (from, to, _) => from == 0 || to == 0;
 
         Assert.Equal("    SERVER: ERROR: OUTCOME UNKNOWN, 'create b'\n", _cluster.Execute(0, "create b"));
         Assert.Equal("    SERVER: ERROR: NO QUORUM, 'create c' NOT COMMITTED\n", _cluster.Execute(0, "create c"));
@@ -113,7 +117,7 @@ public sealed class FilesNodeTests
     }
 
     [Fact]
-    public void An_empty_server_does_not_vote_until_it_has_caught_up()
+    public void Empty_server_does_not_vote_until_it_has_caught_up()
     {
         _cluster.Start(0, 1, 2);
         _cluster.Kill(0);
@@ -131,24 +135,24 @@ public sealed class FilesNodeTests
     }
 
     [Fact]
-    public void An_empty_server_does_not_join_a_leader_that_has_been_replaced()
+    public void Empty_server_does_not_join_a_deposed_leader()
     {
         _cluster.Start(0, 1, 2);
-        _cluster.Drops = (from, to, _) => from == 2 || to == 2;
-        var token = _cluster.TokenOf(2);
-        _cluster.Sent.Clear();
+        _cluster.ShouldDrop = (from, to, _) => from == 2 || to == 2;
+        var token = _cluster.GetLeaderToken(2);
+        _cluster.SentMessages.Clear();
 
         // Server 2 still believes that it leads. For all it knows, server 1 helped to elect another leader.
-        _cluster.Deliver(1, 2, new FollowerInfo(new Rank(1, default), 1, AcceptedEpoch: 0, 0, 0, token));
-        _cluster.Deliver(1, 2, new HeartbeatAcknowledge(1));
+        _cluster.Deliver(1, 2, new FollowerInfo(new ElectionRank(1, default), 1, AcceptedEpoch: 0, 0, 0, token));
+        _cluster.Deliver(1, 2, new HeartbeatAck(1));
         _cluster.Run(seconds: 2);
 
-        Assert.Contains(_cluster.Sent, sent => sent is (2, 1, LeaderInfo));
-        Assert.DoesNotContain(_cluster.Sent, sent => sent is (2, 1, HistoryReplay));
+        Assert.Contains(_cluster.SentMessages, sent => sent is (2, 1, LeaderInfo));
+        Assert.DoesNotContain(_cluster.SentMessages, sent => sent is (2, 1, HistoryReplay));
     }
 
     [Fact]
-    public void Empty_servers_do_not_bootstrap_while_a_server_with_a_history_answers()
+    public void Empty_servers_do_not_bootstrap_while_a_server_with_a_history_responds()
     {
         _cluster.Start(0, 1, 2);
         _cluster.Execute(0, "create a");
@@ -156,8 +160,8 @@ public sealed class FilesNodeTests
         _cluster.Kill(1, losesDisk: true);
 
         // Server 2 never takes over, and misses the elections. It only answers the winner's announcements.
-        _cluster.Drops = (from, to, message) =>
-            (from == 2 && message is Coordinator) || (to == 2 && message is Election);
+        _cluster.ShouldDrop = (from, to, message) =>
+            (from == 2 && message is CoordinatorMessage) || (to == 2 && message is ElectionRequest);
         _cluster.Start(0, 1);
         _cluster.Run(seconds: 10);
 
@@ -165,7 +169,7 @@ public sealed class FilesNodeTests
     }
 
     [Fact]
-    public void A_manual_recovery_is_advised_only_when_too_few_servers_can_have_data()
+    public void Manual_recovery_is_advised_only_when_too_few_servers_can_have_data()
     {
         _cluster.Start(0, 1, 2);
         _cluster.Execute(2, "create a");
@@ -182,11 +186,11 @@ public sealed class FilesNodeTests
         Assert.Contains("NOT IN FILESYSTEM", _cluster.Execute(0, "read a"));
 
         bool HasPrinted(string text) =>
-            _cluster.Printed.Exists(printed => printed.Line.Contains(text, StringComparison.Ordinal));
+            _cluster.PrintedLines.Exists(printed => printed.Line.Contains(text, StringComparison.Ordinal));
     }
 
     [Fact]
-    public void Servers_of_two_clusters_keep_their_files_until_the_operator_chooses()
+    public void Server_from_another_cluster_keeps_its_files_until_it_is_wiped()
     {
         _cluster.Start(0, 1, 2);
         _cluster.Execute(0, "create old");
@@ -202,8 +206,8 @@ public sealed class FilesNodeTests
         Assert.Contains("READING", _cluster.Execute(2, "read old"));
         Assert.Contains("NO QUORUM", _cluster.Execute(2, "create a"));
         Assert.Contains("CREATED", _cluster.Execute(0, "create a"));
-        Assert.Single(ErrorsOf(1), line => line.Contains("Server 2 belongs to another cluster"));
-        Assert.Single(ErrorsOf(2), line => line.Contains("Server 1 belongs to another cluster"));
+        Assert.Single(GetErrorLines(1), line => line.Contains("Server 2 belongs to another cluster"));
+        Assert.Single(GetErrorLines(2), line => line.Contains("Server 1 belongs to another cluster"));
 
         _cluster.Kill(2, losesDisk: true);
         _cluster.Start(2);
@@ -211,34 +215,34 @@ public sealed class FilesNodeTests
     }
 
     [Fact]
-    public void A_server_keeps_what_a_quorum_that_was_restored_from_backups_has_lost()
+    public void Server_keeps_commits_that_a_quorum_restored_from_backups_has_lost()
     {
         _cluster.Start(0, 1, 2);
         _cluster.Execute(0, "create a");
-        var restores = new[] { _cluster.BackUp(0), _cluster.BackUp(1) }.ToList();
+        var restoreActions = new[] { _cluster.BackUpDisk(0), _cluster.BackUpDisk(1) }.ToList();
         _cluster.Execute(0, "create lost");
         _cluster.Kill(2);
         _cluster.Kill(0);
         _cluster.Kill(1);
-        restores.ForEach(restore => restore());
+        restoreActions.ForEach(restore => restore());
         _cluster.Start(0, 1);
         _cluster.Execute(0, "create b");
 
         _cluster.Start(2);
 
         Assert.Contains("READING", _cluster.Execute(2, "read lost"));
-        Assert.Contains(ErrorsOf(1), line => line.Contains("Server 2 has committed a different history"));
-        Assert.Contains(ErrorsOf(2), line => line.Contains("Leader 1 has a different history"));
+        Assert.Contains(GetErrorLines(1), line => line.Contains("Server 2 has committed a different history"));
+        Assert.Contains(GetErrorLines(2), line => line.Contains("Leader 1 has a different history"));
 
         // Server 2 does not count toward a quorum either.
         _cluster.Kill(0);
-        _cluster.Sent.Clear();
+        _cluster.SentMessages.Clear();
         _cluster.Run(seconds: 10);
-        Assert.DoesNotContain(_cluster.Sent, sent => sent.Message is NewEpoch);
+        Assert.DoesNotContain(_cluster.SentMessages, sent => sent.Message is NewEpoch);
     }
 
     [Fact]
-    public void An_interrupted_replay_has_no_effect_even_after_a_crash()
+    public void Interrupted_replay_has_no_effect_even_after_a_crash()
     {
         _cluster.Start(0, 1, 2);
         _cluster.Execute(2, "create a");
@@ -247,44 +251,48 @@ public sealed class FilesNodeTests
         _cluster.Execute(2, "create a");
         _cluster.Execute(2, "append a new");
 
-        _cluster.Drops = (_, _, message) => message is NewLeader;
+        _cluster.ShouldDrop = (_, _, message) => message is NewLeader;
         _cluster.Start(0);
-        Assert.Contains(_cluster.Sent, sent => sent is (2, 0, TransactionCommit { Transaction.Command.Text: "new" }));
+        Assert.Contains(_cluster.SentMessages, sent =>
+            sent is (2, 0, TransactionCommit { Transaction.Command.Text: "new" })
+        );
         Assert.Equal("SERVER: READING FILE 'a':\n", _cluster.Execute(0, "read a"));
         _cluster.Kill(0);
         _cluster.Start(0);
         Assert.Equal("SERVER: READING FILE 'a':\n", _cluster.Execute(0, "read a"));
 
-        _cluster.Drops = (_, _, _) => false;
+        _cluster.ShouldDrop = (_, _, _) => false;
         _cluster.Kill(0);
         _cluster.Start(0);
         Assert.Equal("SERVER: READING FILE 'a':\nnew\n", _cluster.Execute(0, "read a"));
     }
 
     [Fact]
-    public void A_new_cluster_continues_after_the_last_epoch_of_an_imported_history()
+    public void New_cluster_continues_after_the_last_epoch_of_an_imported_history()
     {
-        _cluster.StartFrom(0, Imported("create a", epoch: 7));
+        _cluster.StartWithHistory(0, CreateImportedTransaction("create a", epoch: 7));
         _cluster.Start(1, 2);
 
         Assert.Contains("ALREADY EXISTS", _cluster.Execute(2, "create a"));
-        Assert.Contains(_cluster.Sent, sent => sent.Message is TransactionProposal { Transaction.Zxid: (8, 0) });
+        Assert.Contains(_cluster.SentMessages, sent =>
+            sent.Message is TransactionProposal { Transaction.Zxid: (8, 0) }
+        );
     }
 
     [Fact]
-    public void An_imported_history_does_not_replace_that_of_a_running_cluster()
+    public void Imported_history_does_not_replace_that_of_a_running_cluster()
     {
         _cluster.Start(0, 1);
         _cluster.Execute(0, "create a");
 
-        _cluster.StartFrom(2, Imported("create b", epoch: 7));
+        _cluster.StartWithHistory(2, CreateImportedTransaction("create b", epoch: 7));
 
         Assert.Contains("READING", _cluster.Execute(2, "read a"));
         Assert.Contains("NOT IN FILESYSTEM", _cluster.Execute(2, "read b"));
     }
 
     [Fact]
-    public void Commands_beyond_the_limit_are_rejected_at_once()
+    public void Commands_beyond_the_pending_limit_are_rejected_immediately()
     {
         _cluster.Start(0);
         for (var count = 0; count < FilesNode.MaxPendingRequests; count++)
@@ -295,11 +303,11 @@ public sealed class FilesNodeTests
         Assert.Contains("TOO MANY PENDING COMMANDS", _cluster.Execute(0, "create a"));
     }
 
-    private IEnumerable<string> ErrorsOf(int server) =>
+    private IEnumerable<string> GetErrorLines(int server) =>
         _cluster
-            .Printed.Where(printed => printed.Server == server && printed.Line.Contains("ERROR"))
+            .PrintedLines.Where(printed => printed.Server == server && printed.Line.Contains("ERROR"))
             .Select(printed => printed.Line);
 
-    private static Transaction Imported(string command, long epoch) =>
-        new(new Zxid(epoch, 0), ScriptedCluster.Parse(command), Transaction.Replayed, RequestId: 0);
+    private static Transaction CreateImportedTransaction(string command, long epoch) =>
+        new(new Zxid(epoch, 0), ScriptedCluster.ParseCommand(command), Transaction.ReplayOrigin, RequestId: 0);
 }

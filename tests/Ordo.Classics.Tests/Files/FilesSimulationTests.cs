@@ -9,7 +9,7 @@ public sealed class FilesSimulationTests
     private const int MaxSeedsToFindBug = 200;
 
     [Fact]
-    public void The_invariants_hold_through_crashes_partitions_and_lost_disks()
+    public void Invariants_hold_through_crashes_partitions_and_lost_disks()
     {
         for (var seed = 1UL; seed <= 100; seed++)
         {
@@ -19,67 +19,73 @@ public sealed class FilesSimulationTests
     }
 
     [Fact]
-    public void Servers_that_forget_their_last_records_commit_different_sequences() =>
-        AssertCaught(FilesScenario.SameSequence, (options, records) =>
+    public void Detects_servers_that_lose_their_last_records() =>
+        AssertCaught(FilesScenario.TotalOrderInvariant, (options, records) =>
             new FilesNode(options, [.. records.SkipLast(6)])
         );
 
     [Fact]
-    public void Empty_servers_that_vote_commit_different_sequences() =>
+    public void Detects_empty_servers_that_vote() =>
         AssertCaught(
-            FilesScenario.SameSequence,
-            Rewriting(message =>
+            FilesScenario.TotalOrderInvariant,
+            WithRewrittenMessages(message =>
                 message is FollowerInfo { AcceptedEpoch: 0 } info ? [info with { AcceptedEpoch = 1 }] : [message]
             )
         );
 
     [Fact]
-    public void A_success_response_without_a_commit_is_a_lost_change() =>
-        AssertCaught(FilesScenario.NothingLost, Responding("OUTCOME UNKNOWN", instead: "WROTE"));
+    public void Detects_a_success_response_without_a_commit() =>
+        AssertCaught(FilesScenario.DurabilityInvariant, WithResponseText("OUTCOME UNKNOWN", replacement: "WROTE"));
 
     [Fact]
-    public void No_quorum_for_a_command_that_was_sent_is_caught_when_it_commits() =>
-        AssertCaught(FilesScenario.NoQuorumIsFinal, Responding("OUTCOME UNKNOWN", instead: "NO QUORUM"));
-
-    [Fact]
-    public void A_request_that_is_forwarded_twice_is_applied_twice() =>
+    public void Detects_a_no_quorum_response_for_a_command_that_commits() =>
         AssertCaught(
-            FilesScenario.NothingTwice,
-            Rewriting(message => message is TransactionRequest ? [message, message] : [message])
+            FilesScenario.RejectedNeverCommitsInvariant,
+            WithResponseText("OUTCOME UNKNOWN", replacement: "NO QUORUM")
         );
 
     [Fact]
-    public void Servers_that_forget_their_epochs_elect_two_leaders_in_one_epoch() =>
-        AssertCaught(FilesScenario.OneLeaderPerEpoch, (options, _) => new FilesNode(options, records: []));
-
-    [Fact]
-    public void A_winner_that_never_sends_coordinator_makes_no_progress() =>
-        AssertCaught(FilesScenario.Progress, Rewriting(message => message is Coordinator ? [] : [message]));
-
-    [Fact]
-    public void Servers_that_hide_their_history_let_empty_servers_bootstrap() =>
+    public void Detects_a_request_that_is_applied_twice() =>
         AssertCaught(
-            FilesBootstrapScenario.NoClusterBesideHistory,
-            Rewriting(message => message is ElectionMessage { ClusterId: not 0 } ? [] : [message]),
+            FilesScenario.NoDuplicatesInvariant,
+            WithRewrittenMessages(message => message is TransactionRequest ? [message, message] : [message])
+        );
+
+    [Fact]
+    public void Detects_two_leaders_in_one_epoch_when_servers_lose_their_epochs() =>
+        AssertCaught(FilesScenario.OneLeaderPerEpochInvariant, (options, _) => new FilesNode(options, records: []));
+
+    [Fact]
+    public void Detects_a_winner_that_never_sends_the_coordinator_message() =>
+        AssertCaught(
+            FilesScenario.ProgressInvariant,
+            WithRewrittenMessages(message => message is CoordinatorMessage ? [] : [message])
+        );
+
+    [Fact]
+    public void Detects_a_bootstrap_over_an_existing_history() =>
+        AssertCaught(
+            FilesBootstrapScenario.NoBootstrapOverHistoryInvariant,
+            WithRewrittenMessages(message => message is ElectionMessage { ClusterId: not 0 } ? [] : [message]),
             FilesBootstrapScenario.Run
         );
 
     [Fact]
-    public void Servers_that_forget_their_commits_discard_their_history() =>
+    public void Detects_servers_that_discard_their_committed_history() =>
         AssertCaught(
-            FilesBootstrapScenario.NothingDiscarded,
+            FilesBootstrapScenario.NoDiscardedHistoryInvariant,
             (options, records) => new FilesNode(options, [.. records.Take(1)]),
             FilesBootstrapScenario.Run
         );
 
-    private static FilesScenario.NodeFactory Responding(string text, string instead) =>
-        Rewriting(message =>
+    private static FilesScenario.NodeFactory WithResponseText(string text, string replacement) =>
+        WithRewrittenMessages(message =>
             message is ClientResponse response
-                ? [new ClientResponse(response.Text.Replace(text, instead, StringComparison.Ordinal))]
+                ? [new ClientResponse(response.Text.Replace(text, replacement, StringComparison.Ordinal))]
                 : [message]
         );
 
-    private static FilesScenario.NodeFactory Rewriting(Func<Message, Message[]> rewrite) =>
+    private static FilesScenario.NodeFactory WithRewrittenMessages(Func<Message, Message[]> rewrite) =>
         (options, records) =>
             new BuggyNode<Message>(new FilesNode(options, records)) { Rewrite = (message, _) => rewrite(message) };
 

@@ -9,12 +9,12 @@ namespace Ordo.Classics.Tests.Files;
 [Tier(TestTier.Integration)]
 public sealed class FilesTests : IAsyncDisposable
 {
-    private const string LeaderLine = "FOLLOWER: New leader is ";
+    private const string LeaderLinePrefix = "FOLLOWER: New leader is ";
 
     private readonly TemporaryFolder _folder = new();
-    private readonly int _port = FreePorts.Range(9);
-    private readonly RunningProgram?[] _servers = new RunningProgram?[3];
-    private readonly List<RunningProgram> _launched = [];
+    private readonly int _basePort = FreePorts.AllocateRange(9);
+    private readonly TestProcess?[] _servers = new TestProcess?[3];
+    private readonly List<TestProcess> _launchedProcesses = [];
 
     public FilesTests() =>
         File.WriteAllLines(
@@ -25,7 +25,7 @@ public sealed class FilesTests : IAsyncDisposable
         );
 
     [Fact]
-    public async Task The_published_script_is_answered_word_for_word_by_any_server()
+    public async Task Every_server_returns_the_published_responses_to_the_published_script()
     {
         await StartAsync(0, 1, 2);
         foreach (var server in Enumerable.Range(0, 3))
@@ -42,7 +42,7 @@ public sealed class FilesTests : IAsyncDisposable
                     @"""    SERVER: ERROR: FILE 'file.txt' DOESN'T EXIST\n""",
                     @"""SERVER: ERROR: FILE 'file.txt' NOT IN FILESYSTEM AT THIS TIME""",
                 ],
-                await SendAsync(
+                await SendWithPythonClientAsync(
                     server,
                     "create file.txt",
                     "append file.txt Lorem ipsum  dolor sit amet",
@@ -59,120 +59,129 @@ public sealed class FilesTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task The_survivors_continue_after_the_leader_is_killed_and_it_catches_up_when_it_returns()
+    public async Task Cluster_survives_a_killed_leader_which_catches_up_after_its_restart()
     {
         await StartAsync(0, 1, 2);
-        await SendAsync(0, "create a", "append a one");
-        var leader = _servers[0]!.Output.Last(IsLeaderLine)[^1] - '0';
+        await SendWithPythonClientAsync(0, "create a", "append a one");
+        var leader = _servers[0]!.OutputLines.Last(IsLeaderLine)[^1] - '0';
         int[] survivors = [(leader + 1) % 3, (leader + 2) % 3];
 
         await _servers[leader]!.KillAsync();
-        await CreateAsync(survivors[0], "b");
-        await HistoriesAreEqualAsync(survivors);
+        await CreateFileAsync(survivors[0], "b");
+        await WaitForEqualHistoriesAsync(survivors);
 
         // The server is given its own history file, which is out of date and ends in the middle of a line.
         File.AppendAllText(_folder[$"server_{leader}.history"], "append a tw");
         Launch(leader, $"server_{leader}.history");
-        await _servers[leader]!.LineAsync(line => line.Contains("history file is not used", StringComparison.Ordinal));
-        await _servers[leader]!.LineAsync(IsLeaderLine);
-        await HistoriesAreEqualAsync(0, 1, 2);
+        await _servers[leader]!.WaitForOutputLineAsync(line =>
+            line.Contains("history file is not used", StringComparison.Ordinal)
+        );
+        await _servers[leader]!.WaitForOutputLineAsync(IsLeaderLine);
+        await WaitForEqualHistoriesAsync(0, 1, 2);
         Assert.Equal(
             [@"""SERVER: READING FILE 'a':\none\n""", @"""SERVER: READING FILE 'b':\n"""],
-            await SendAsync(leader, "read a", "read b")
+            await SendWithPythonClientAsync(leader, "read a", "read b")
         );
-        Assert.Matches(@"^create a \d+ \d+\nappend a one \d+ \d+\ncreate b \d+ \d+\n", HistoryOf(leader));
+        Assert.Matches(@"^create a \d+ \d+\nappend a one \d+ \d+\ncreate b \d+ \d+\n", ReadHistory(leader));
     }
 
     [Fact]
-    public async Task The_leader_can_be_killed_wiped_and_restarted_with_the_printed_command()
+    public async Task Killed_and_wiped_leader_restarts_with_the_printed_command()
     {
         Directory.CreateDirectory(_folder["ordo-data/files"]);
         File.Copy(_folder["servers.config"], _folder["ordo-data/files/servers.config"]);
-        await using var servers = RunningProgram.Ordo(_folder.Path, ["classic", "files"]);
-        await servers.LineAsync(line => line.StartsWith($"0 | {LeaderLine}", StringComparison.Ordinal));
-        await CreateAsync(0, "before");
-        await Until.TrueAsync("all servers have written the change", () =>
+        await using var servers = TestProcess.StartOrdo(_folder.Path, ["classic", "files"]);
+        await servers.WaitForOutputLineAsync(line =>
+            line.StartsWith($"0 | {LeaderLinePrefix}", StringComparison.Ordinal)
+        );
+        await CreateFileAsync(0, "before");
+        await Eventually.TrueAsync("all servers have written the change", () =>
             Enumerable
                 .Range(0, 3)
-                .All(server => File.Exists(_folder[$"server_{server}.history"]) && HistoryOf(server) != "")
+                .All(server => File.Exists(_folder[$"server_{server}.history"]) && ReadHistory(server) != "")
         );
 
-        var leader = servers.Output.Last(line => line.Contains(LeaderLine, StringComparison.Ordinal))[^1] - '0';
-        Signals.KillProcess(
-            Signals
-                .DescendantsOf(servers.Id)
+        var leader =
+            servers.OutputLines.Last(line => line.Contains(LeaderLinePrefix, StringComparison.Ordinal))[^1] - '0';
+        UnixProcess.Kill(
+            UnixProcess
+                .GetDescendants(servers.Id)
                 .Single(child =>
-                    Signals.CommandOf(child).Contains($"classic files {leader} ", StringComparison.Ordinal)
+                    UnixProcess.GetCommandLine(child).Contains($"classic files {leader} ", StringComparison.Ordinal)
                 )
         );
-        const string Hint = "this starts it again: ";
-        var message = await servers.ErrorAsync(line => line.Contains(Hint, StringComparison.Ordinal));
-        var command = message.Split(Hint)[1];
+        const string RestartHint = "this starts it again: ";
+        var message = await servers.WaitForErrorLineAsync(line => line.Contains(RestartHint, StringComparison.Ordinal));
+        var command = message.Split(RestartHint)[1];
         Assert.EndsWith($"classic files {leader} ordo-data/files/servers.config --data ordo-data/files", command);
-        await CreateAsync((leader + 1) % 3, "after");
+        await CreateFileAsync((leader + 1) % 3, "after");
         DeleteDataDirectories(leader);
 
-        await using var restarted = RunningProgram.Shell(_folder.Path, $"exec {command}");
-        await restarted.LineAsync(line => line.StartsWith("SERVER: Saved the previous", StringComparison.Ordinal));
-        await restarted.LineAsync(IsLeaderLine);
+        await using var restarted = TestProcess.StartShell(_folder.Path, $"exec {command}");
+        await restarted.WaitForOutputLineAsync(line =>
+            line.StartsWith("SERVER: Saved the previous", StringComparison.Ordinal)
+        );
+        await restarted.WaitForOutputLineAsync(IsLeaderLine);
         Assert.Contains("READING", await SendDirectlyAsync(leader, "read before"));
         Assert.Contains("READING", await SendDirectlyAsync(leader, "read after"));
         Assert.Equal(0, await servers.StopAsync());
     }
 
     [Fact]
-    public async Task A_frozen_leader_is_replaced_and_follows_when_it_resumes()
+    public async Task Suspended_leader_is_replaced_and_rejoins_as_a_follower()
     {
         await StartAsync(0, 1, 2);
-        var leader = _servers[0]!.Output.Last(IsLeaderLine)[^1] - '0';
+        var leader = _servers[0]!.OutputLines.Last(IsLeaderLine)[^1] - '0';
 
-        Signals.StopProcess(_servers[leader]!.Id);
+        UnixProcess.Suspend(_servers[leader]!.Id);
         try
         {
-            await CreateAsync((leader + 1) % 3, "a");
+            await CreateFileAsync((leader + 1) % 3, "a");
         }
         finally
         {
-            Signals.ContinueProcess(_servers[leader]!.Id);
+            UnixProcess.Resume(_servers[leader]!.Id);
         }
 
-        await CreateAsync(leader, "b");
-        await HistoriesAreEqualAsync(0, 1, 2);
+        await CreateFileAsync(leader, "b");
+        await WaitForEqualHistoriesAsync(0, 1, 2);
     }
 
     [Fact]
-    public async Task All_servers_can_be_killed_and_one_can_return_empty()
+    public async Task Cluster_recovers_after_all_servers_are_killed_and_one_is_wiped()
     {
         await StartAsync(0, 1, 2);
-        await SendAsync(0, "create a", "append a one");
-        await HistoriesAreEqualAsync(0, 1, 2);
+        await SendWithPythonClientAsync(0, "create a", "append a one");
+        await WaitForEqualHistoriesAsync(0, 1, 2);
         await Task.WhenAll(_servers.Select(server => server!.KillAsync()));
         DeleteDataDirectories(2);
 
         await StartAsync(0);
         Assert.Equal(
             [@"""SERVER: READING FILE 'a':\none\n""", @"""    SERVER: ERROR: NO QUORUM, 'create b' NOT COMMITTED\n"""],
-            await SendAsync(0, "read a", "create b")
+            await SendWithPythonClientAsync(0, "read a", "create b")
         );
 
         await StartAsync(1, 2);
-        Assert.Equal([@"""SERVER: READING FILE 'a':\none\n"""], await SendAsync(2, "read a"));
-        Assert.Equal(HistoryOf(0), File.ReadAllText(_folder["server_2.history.old1"]));
+        Assert.Equal([@"""SERVER: READING FILE 'a':\none\n"""], await SendWithPythonClientAsync(2, "read a"));
+        Assert.Equal(ReadHistory(0), File.ReadAllText(_folder["server_2.history.old1"]));
     }
 
     [Fact]
-    public async Task A_server_that_missed_a_new_cluster_keeps_its_files_and_they_can_be_restored()
+    public async Task Server_that_missed_a_new_bootstrap_keeps_a_restorable_history()
     {
         await StartAsync(0, 1, 2);
-        await CreateAsync(2, "old");
+        await CreateFileAsync(2, "old");
         await Task.WhenAll(_servers.Select(server => server!.KillAsync()));
         DeleteDataDirectories(0, 1);
         await StartAsync(0, 1);
-        await CreateAsync(0, "new");
-        await CreateAsync(0, "newer");
+        await CreateFileAsync(0, "new");
+        await CreateFileAsync(0, "newer");
 
         Launch(2);
-        await _servers[2]!.LineAsync(line => line.Contains("belongs to another cluster", StringComparison.Ordinal));
+        await _servers[2]!.WaitForOutputLineAsync(line =>
+            line.Contains("belongs to another cluster", StringComparison.Ordinal)
+        );
         Assert.Contains("READING", await SendDirectlyAsync(2, "read old"));
 
         // These are the steps that the message gives.
@@ -180,12 +189,12 @@ public sealed class FilesTests : IAsyncDisposable
         await Task.WhenAll(_servers.Select(server => server!.KillAsync()));
         DeleteDataDirectories(0, 1, 2);
         Array.ForEach([0, 1, 2], server => Launch(server, "chosen.history"));
-        await _servers[0]!.LineAsync(IsLeaderLine);
+        await _servers[0]!.WaitForOutputLineAsync(IsLeaderLine);
         Assert.Contains("READING", await SendDirectlyAsync(0, "read old"));
     }
 
     [Fact]
-    public async Task A_history_of_30_megabytes_is_imported_and_replayed_atomically()
+    public async Task History_of_30_megabytes_is_imported_and_replayed_atomically()
     {
         var text = new string('€', 500);
         List<string> commands = ["create marker", "create large"];
@@ -193,13 +202,15 @@ public sealed class FilesTests : IAsyncDisposable
         commands.Add("append marker complete");
         File.WriteAllLines(_folder["old.history"], commands.Select((command, counter) => $"{command} 0 {counter}"));
         Launch(0, "old.history");
-        await _servers[0]!.LineAsync(line => line.StartsWith("SERVER: Loaded 20003", StringComparison.Ordinal));
+        await _servers[0]!.WaitForOutputLineAsync(line =>
+            line.StartsWith("SERVER: Loaded 20003", StringComparison.Ordinal)
+        );
         await StartAsync(1);
 
         Launch(2);
-        await _servers[2]!.LineAsync(IsListeningLine);
+        await _servers[2]!.WaitForOutputLineAsync(IsListeningLine);
         var response = "";
-        await Until.TrueAsync("server 2 has the marker", async () =>
+        await Eventually.TrueAsync("server 2 has the marker", async () =>
         {
             response = await SendDirectlyAsync(2, "read marker");
             return !response.Contains("NOT IN FILESYSTEM", StringComparison.Ordinal);
@@ -208,21 +219,21 @@ public sealed class FilesTests : IAsyncDisposable
         Assert.Equal("SERVER: READING FILE 'marker':\ncomplete\n", response);
         var contents = string.Concat(Enumerable.Repeat($"{text}\n", 20_000));
         Assert.Equal($"SERVER: READING FILE 'large':\n{contents}", await SendDirectlyAsync(2, "read large"));
-        await CreateAsync(2, "new");
-        Assert.StartsWith(File.ReadAllText(_folder["old.history"]) + "create new ", HistoryOf(2));
+        await CreateFileAsync(2, "new");
+        Assert.StartsWith(File.ReadAllText(_folder["old.history"]) + "create new ", ReadHistory(2));
     }
 
     [Fact]
-    public async Task A_foreign_follower_receives_the_election_and_the_broadcast_on_their_ports()
+    public async Task Legacy_follower_receives_election_and_broadcast_on_the_correct_ports()
     {
-        await using var peer = await StartPeerAsync("follower", number: 0, other: 2);
+        await using var peer = await StartPeerAsync("follower", number: 0, otherServer: 2);
         await StartAsync(2);
-        await _servers[2]!.LineAsync(line => line == "I AM THE LEADER");
+        await _servers[2]!.WaitForOutputLineAsync(line => line == "I AM THE LEADER");
 
         // The third server is down, so the change needs the acknowledgment of the peer.
-        await CreateAsync(2, "a");
+        await CreateFileAsync(2, "a");
 
-        await ReceivedAsync(
+        await AssertReceivedAsync(
             peer,
             @"own server port: election\|2\|0\|0",
             @"own server port: higher_id\|2\|\d+\|\d+",
@@ -236,17 +247,17 @@ public sealed class FilesTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_foreign_leader_receives_the_request_and_its_silence_makes_the_outcome_unknown()
+    public async Task Unresponsive_legacy_leader_receives_the_request_and_the_outcome_is_unknown()
     {
-        await using var peer = await StartPeerAsync("leader", number: 2, other: 0);
+        await using var peer = await StartPeerAsync("leader", number: 2, otherServer: 0);
         await StartAsync(0);
-        await _servers[0]!.LineAsync(line => line == $"{LeaderLine}2");
+        await _servers[0]!.WaitForOutputLineAsync(line => line == $"{LeaderLinePrefix}2");
 
         Assert.Equal(
             [@"""SERVER: READING FILE 'replayed':\n""", @"""    SERVER: ERROR: OUTCOME UNKNOWN, 'create a'\n"""],
-            await SendAsync(0, "read replayed", "create a")
+            await SendWithPythonClientAsync(0, "read replayed", "create a")
         );
-        await ReceivedAsync(
+        await AssertReceivedAsync(
             peer,
             @"own leader port: follower_info\|0\|0\|0\|\d+\|0\|0\|0\|55",
             @"own leader port: new_leader_acknowledge",
@@ -255,19 +266,23 @@ public sealed class FilesTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Garbage_silence_and_absurd_values_on_any_port_do_not_stop_the_service()
+    public async Task Malformed_input_and_idle_connections_do_not_stop_the_service()
     {
         await StartAsync(0, 1);
-        const string huge = "4611686018427387903";
+        const string hugeNumber = "4611686018427387903";
         string[] payloads =
         [
             "",
             new string('\0', 300_000),
             "POST / HTTP/1.1\r\nHost: localhost\r\n\r\n",
-            Lines("election|99|0|0"),
-            Lines($"election|2|{huge}|{huge}", $"higher_id|2|{huge}|0", $"coordinator|2|{huge}|{huge}|1|1"),
-            Lines($"follower_info|2|{huge}|{huge}|1|{huge}|2147483647|0|1"),
-            Lines([.. Enumerable.Repeat("election|2|0|0", 5000)]),
+            EncodeLines("election|99|0|0"),
+            EncodeLines(
+                $"election|2|{hugeNumber}|{hugeNumber}",
+                $"higher_id|2|{hugeNumber}|0",
+                $"coordinator|2|{hugeNumber}|{hugeNumber}|1|1"
+            ),
+            EncodeLines($"follower_info|2|{hugeNumber}|{hugeNumber}|1|{hugeNumber}|2147483647|0|1"),
+            EncodeLines([.. Enumerable.Repeat("election|2|0|0", 5000)]),
         ];
         List<TcpClient> connections = [];
         try
@@ -284,74 +299,79 @@ public sealed class FilesTests : IAsyncDisposable
                 }
             }
 
-            await CreateAsync(0, "a");
+            await CreateFileAsync(0, "a");
             Assert.Equal(
                 [
                     @"""    SERVER: ERROR: INVALID COMMAND 'format c:'\n""",
                     @"""    SERVER: ERROR: INVALID COMMAND ''\n""",
                 ],
-                await SendAsync(0, "format c:", $"append a {new string('x', 100_000)}")
+                await SendWithPythonClientAsync(0, "format c:", $"append a {new string('x', 100_000)}")
             );
             await StartAsync(2);
-            await CreateAsync(2, "b");
-            Assert.All(_servers, server => Assert.Empty(server!.Errors));
+            await CreateFileAsync(2, "b");
+            Assert.All(_servers, server => Assert.Empty(server!.ErrorLines));
         }
         finally
         {
             connections.ForEach(connection => connection.Dispose());
         }
 
-        static string Lines(params string[] messages) =>
+        static string EncodeLines(params string[] messages) =>
             string.Concat(messages.Select(message => Base64Message.Encode(message.Split('|')) + '\n'));
     }
 
     [Fact]
-    public async Task A_data_directory_of_another_version_or_configuration_is_rejected()
+    public async Task Rejects_a_data_directory_in_use_or_of_another_version_or_configuration()
     {
         await StartAsync(0);
-        Assert.Contains("is in use by another process", await FailToStartAsync(0));
+        Assert.Contains("is in use by another process", await GetStartupErrorAsync(0));
         Assert.Equal(0, await _servers[0]!.StopAsync());
 
         File.AppendAllLines(_folder["servers.config"], ["3 127.0.0.1 1 2 3"]);
-        Assert.Contains("belongs to files server 0 of the servers 0, 1, 2, but", await FailToStartAsync(0));
+        Assert.Contains("belongs to files server 0 of the servers 0, 1, 2, but", await GetStartupErrorAsync(0));
 
         Directory.CreateDirectory(_folder["ordo-data/files/server-1"]);
         File.WriteAllText(_folder["ordo-data/files/server-1/member"], "");
-        Assert.Contains("topic-based version", await FailToStartAsync(1));
+        Assert.Contains("topic-based version", await GetStartupErrorAsync(1));
     }
 
     [Fact]
-    public async Task The_sample_session_of_the_documentation_prints_what_it_shows()
+    public async Task Sample_session_output_matches_the_documentation()
     {
-        const string page = "systems/Ordo.Classics/docs/FILES.md";
+        const string docPath = "systems/Ordo.Classics/docs/FILES.md";
         Directory.CreateDirectory(_folder["ordo-data/files"]);
         File.Copy(_folder["servers.config"], _folder["ordo-data/files/servers.config"]);
-        var commands = Guide.Commands(page);
-        await using var servers = RunningProgram.Shell(_folder.Path, $"exec {commands.Single(c => c.IsServer).Line}");
-        await servers.LineAsync(line => line.StartsWith($"0 | {LeaderLine}", StringComparison.Ordinal));
+        var commands = MarkdownGuide.ReadShellCommands(docPath);
+        await using var servers = TestProcess.StartShell(
+            _folder.Path,
+            $"exec {commands.Single(command => command.IsServer).Line}"
+        );
+        await servers.WaitForOutputLineAsync(line =>
+            line.StartsWith($"0 | {LeaderLinePrefix}", StringComparison.Ordinal)
+        );
 
         var script = string.Join('\n', commands.Where(command => !command.IsServer).Select(command => command.Line));
-        await using var client = RunningProgram.Shell(
+        await using var client = TestProcess.StartShell(
             _folder.Path,
             script.Replace("localhost 2002", $"localhost {ClientPort(0)}", StringComparison.Ordinal)
         );
-        var output = string.Join('\n', (await client.FinishedAsync()).Succeeded());
+        var output = string.Join('\n', (await client.WaitForResultAsync()).AssertSuccess());
 
         Assert.Contains(
             $"```text\n{output.Replace($"port={ClientPort(0)}", "port=2002", StringComparison.Ordinal)}\n```",
-            File.ReadAllText(Repository.PathOf(page))
+            File.ReadAllText(Repository.GetFullPath(docPath))
         );
         Assert.Equal(0, await servers.StopAsync());
     }
 
     [Fact]
     [Tier(TestTier.Default)]
-    public async Task The_interactive_client_prints_as_published()
+    public async Task Interactive_client_prints_the_published_output()
     {
         await StartAsync(0, 1);
-        var client = await RunningProgram.RunAsync(
+        var client = await TestProcess.RunAsync(
             _folder.Path,
-            Repository.Ordo,
+            Repository.OrdoExecutable,
             ["classic", "files", "client", "127.0.0.1", $"{ClientPort(0)}"],
             input: "create a\n\nread\nsleep 0.01\nexit\nread a\n"
         );
@@ -370,31 +390,31 @@ public sealed class FilesTests : IAsyncDisposable
                 "Input: CLIENT: Read 'exit' from command line",
                 "CLIENT: EXITING",
             ],
-            client.Succeeded()
+            client.AssertSuccess()
         );
-        Assert.Contains("The commands are: create FILE", Assert.Single(client.Errors));
+        Assert.Contains("The commands are: create FILE", Assert.Single(client.ErrorLines));
     }
 
     [Fact]
-    public async Task A_client_on_a_port_for_servers_is_directed_to_the_client_port()
+    public async Task Client_on_a_server_port_is_directed_to_the_client_port()
     {
         await StartAsync(0);
         foreach (var port in (int[])[ServerPort(0), LeaderPort(0)])
         {
-            var client = await RunningProgram.RunAsync(
+            var client = await TestProcess.RunAsync(
                 _folder.Path,
-                Repository.Ordo,
+                Repository.OrdoExecutable,
                 ["classic", "files", "client", "127.0.0.1", $"{port}"],
                 input: "read a\n"
             );
             Assert.Equal(1, client.ExitCode);
-            Assert.Contains("Check that it is a client port", Assert.Single(client.Errors));
+            Assert.Contains("Check that it is a client port", Assert.Single(client.ErrorLines));
         }
     }
 
     [Fact]
-    public async Task The_processes_option_of_the_other_systems_is_explained() =>
-        (await RunningProgram.RunOrdoAsync(_folder.Path, ["classic", "files", "--processes"])).SaysOnly(
+    public async Task Processes_option_is_rejected_with_an_explanation() =>
+        (await TestProcess.RunOrdoAsync(_folder.Path, ["classic", "files", "--processes"])).AssertSingleError(
             2,
             "always runs each server in its own process"
         );
@@ -407,42 +427,42 @@ public sealed class FilesTests : IAsyncDisposable
     [InlineData("line 2: (1,0) follows (1,1)", "0", "servers.config", "unsorted.history")]
     [InlineData("line 1: (1800000000000,0) is too high", "0", "servers.config", "timestamp.history")]
     [InlineData("needs its number and the file that names all servers", "0")]
-    public async Task Invalid_arguments_give_one_error_line(string words, params string[] arguments)
+    public async Task Invalid_arguments_are_reported_in_one_line(string expectedError, params string[] arguments)
     {
         File.WriteAllText(_folder["timestamp.history"], "create a 1800000000000 0\n");
         File.WriteAllText(_folder["wrong.history"], "rubbish\n");
         File.WriteAllText(_folder["unsorted.history"], "create a 1 1\ncreate b 1 0\n");
-        var finished = await RunningProgram.RunOrdoAsync(_folder.Path, ["classic", "files", .. arguments]);
-        Assert.Equal(1, finished.ExitCode);
-        Assert.Contains(words, Assert.Single(finished.Errors), StringComparison.Ordinal);
+        var result = await TestProcess.RunOrdoAsync(_folder.Path, ["classic", "files", .. arguments]);
+        Assert.Equal(1, result.ExitCode);
+        Assert.Contains(expectedError, Assert.Single(result.ErrorLines), StringComparison.Ordinal);
     }
 
     public async ValueTask DisposeAsync()
     {
-        await Task.WhenAll(_launched.Select(server => server.DisposeAsync().AsTask()));
+        await Task.WhenAll(_launchedProcesses.Select(server => server.DisposeAsync().AsTask()));
         _folder.Dispose();
     }
 
-    private static bool IsLeaderLine(string line) => line.StartsWith(LeaderLine, StringComparison.Ordinal);
+    private static bool IsLeaderLine(string line) => line.StartsWith(LeaderLinePrefix, StringComparison.Ordinal);
 
     private static bool IsListeningLine(string line) =>
         line.StartsWith("CLIENT_LISTENER: LISTENING", StringComparison.Ordinal);
 
-    private static async Task ReceivedAsync(RunningProgram peer, params string[] patterns)
+    private static async Task AssertReceivedAsync(TestProcess peer, params string[] patterns)
     {
         foreach (var pattern in patterns)
         {
-            await peer.LineAsync(line => Regex.IsMatch(line, $"^{pattern}$"), pattern);
+            await peer.WaitForOutputLineAsync(line => Regex.IsMatch(line, $"^{pattern}$"), pattern);
         }
     }
 
-    private int ServerPort(int server) => _port + (3 * server);
+    private int ServerPort(int server) => _basePort + (3 * server);
 
     private int LeaderPort(int server) => ServerPort(server) + 1;
 
     private int ClientPort(int server) => ServerPort(server) + 2;
 
-    private string HistoryOf(int server) => File.ReadAllText(_folder[$"server_{server}.history"]);
+    private string ReadHistory(int server) => File.ReadAllText(_folder[$"server_{server}.history"]);
 
     private void DeleteDataDirectories(params int[] servers)
     {
@@ -454,12 +474,12 @@ public sealed class FilesTests : IAsyncDisposable
 
     private void Launch(int server, params string[] historyFile)
     {
-        var program = RunningProgram.Ordo(
+        var process = TestProcess.StartOrdo(
             _folder.Path,
             ["classic", "files", $"{server}", "servers.config", .. historyFile]
         );
-        _servers[server] = program;
-        _launched.Add(program);
+        _servers[server] = process;
+        _launchedProcesses.Add(process);
     }
 
     /// <summary>Starts servers. If a quorum is running then, it also waits until they have a leader.</summary>
@@ -473,35 +493,41 @@ public sealed class FilesTests : IAsyncDisposable
         var hasQuorum = _servers.Count(server => server is { Exited.IsCompleted: false }) > 1;
         foreach (var server in servers)
         {
-            await _servers[server]!.LineAsync(hasQuorum ? IsLeaderLine : IsListeningLine);
+            await _servers[server]!.WaitForOutputLineAsync(hasQuorum ? IsLeaderLine : IsListeningLine);
         }
     }
 
-    private async Task<string> FailToStartAsync(int server)
+    private async Task<string> GetStartupErrorAsync(int server)
     {
-        var finished = await RunningProgram.RunOrdoAsync(
-            _folder.Path,
-            ["classic", "files", $"{server}", "servers.config"]
-        );
-        Assert.Equal(1, finished.ExitCode);
-        return Assert.Single(finished.Errors);
+        var result = await TestProcess.RunOrdoAsync(_folder.Path, ["classic", "files", $"{server}", "servers.config"]);
+        Assert.Equal(1, result.ExitCode);
+        return Assert.Single(result.ErrorLines);
     }
 
-    private async Task<RunningProgram> StartPeerAsync(string role, int number, int other)
+    private async Task<TestProcess> StartPeerAsync(string role, int number, int otherServer)
     {
-        int[] numbers = [number, ServerPort(number), LeaderPort(number), ServerPort(other), LeaderPort(other)];
-        var peer = Python.Start("Files/files_peer.py", [], [role, .. numbers.Select(value => $"{value}")]);
-        await peer.LineAsync(line => line == "listening");
+        int[] numbers =
+        [
+            number,
+            ServerPort(number),
+            LeaderPort(number),
+            ServerPort(otherServer),
+            LeaderPort(otherServer),
+        ];
+        var peer = Python.StartScript("Files/files_peer.py", [], [role, .. numbers.Select(value => $"{value}")]);
+        await peer.WaitForOutputLineAsync(line => line == "listening");
         return peer;
     }
 
     /// <summary>Sends commands with the Python client, and returns the responses as Python string literals.</summary>
-    private async Task<IReadOnlyList<string>> SendAsync(int server, params string[] commands)
+    private async Task<IReadOnlyList<string>> SendWithPythonClientAsync(int server, params string[] commands)
     {
-        await using var client = Python.Start("Files/files_client.py", []);
-        await client.TypeAllAsync(string.Concat(commands.Select(command => $"{ClientPort(server)} {command}\n")));
-        Assert.Equal(0, await client.ExitAsync());
-        return client.Output;
+        await using var client = Python.StartScript("Files/files_client.py", []);
+        await client.WriteAndCloseInputAsync(
+            string.Concat(commands.Select(command => $"{ClientPort(server)} {command}\n"))
+        );
+        Assert.Equal(0, await client.WaitForExitAsync());
+        return client.OutputLines;
     }
 
     /// <summary>Unlike the Python client, this reads a response of any length.</summary>
@@ -516,11 +542,11 @@ public sealed class FilesTests : IAsyncDisposable
     }
 
     /// <summary>Repeats the command until the file exists, because an election may outlast a command.</summary>
-    private Task CreateAsync(int server, string file) =>
-        Until.TrueAsync($"server {server} creates {file}", async () =>
+    private Task CreateFileAsync(int server, string file) =>
+        Eventually.TrueAsync($"server {server} creates {file}", async () =>
             (await SendDirectlyAsync(server, $"create {file}")).Contains($"FILE '{file}'", StringComparison.Ordinal)
         );
 
-    private Task HistoriesAreEqualAsync(params int[] servers) =>
-        Until.TrueAsync("the history files are equal", () => servers.Select(HistoryOf).Distinct().Count() == 1);
+    private Task WaitForEqualHistoriesAsync(params int[] servers) =>
+        Eventually.TrueAsync("the history files are equal", () => servers.Select(ReadHistory).Distinct().Count() == 1);
 }

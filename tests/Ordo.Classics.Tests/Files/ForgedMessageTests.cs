@@ -11,7 +11,7 @@ public sealed class ForgedMessageTests
     private const long MaxEpoch = long.MaxValue / 2;
 
     [Fact]
-    public void A_follower_that_did_not_receive_the_announcement_cannot_complete_a_quorum()
+    public void Follower_without_the_leader_token_cannot_complete_a_quorum()
     {
         var cluster = new ScriptedCluster();
         cluster.Start(0, 1, 2);
@@ -21,8 +21,12 @@ public sealed class ForgedMessageTests
         cluster.Run(seconds: 2);
 
         // If server 0 adopted this epoch, its outdated history would outrank that of the others.
-        cluster.Deliver(1, 0, new FollowerInfo(new Rank(1, default), SessionId: 7, AcceptedEpoch: 99, 0, 0, Token: 7));
-        cluster.Deliver(1, 0, new EpochAcknowledge());
+        cluster.Deliver(
+            1,
+            0,
+            new FollowerInfo(new ElectionRank(1, default), SessionId: 7, AcceptedEpoch: 99, 0, 0, LeaderToken: 7)
+        );
+        cluster.Deliver(1, 0, new EpochAck());
         cluster.Kill(0);
         cluster.Start(1, 2);
         cluster.Execute(1, "create b");
@@ -34,7 +38,7 @@ public sealed class ForgedMessageTests
     [Theory]
     [InlineData(2)]
     [InlineData(10)]
-    public void Epochs_that_are_raised_in_several_steps_do_not_exclude_a_server(int stepCount)
+    public void Epochs_raised_in_several_steps_do_not_exclude_a_server(int stepCount)
     {
         var cluster = new ScriptedCluster();
         cluster.Start(0, 1, 2);
@@ -48,10 +52,10 @@ public sealed class ForgedMessageTests
             cluster.Deliver(
                 1,
                 0,
-                new FollowerInfo(new Rank(1, default), SessionId: 7, epoch, 0, 0, cluster.TokenOf(0))
+                new FollowerInfo(new ElectionRank(1, default), SessionId: 7, epoch, 0, 0, cluster.GetLeaderToken(0))
             );
             cluster.Run(seconds: 2);
-            Assert.Contains((0, 1, new NewEpoch(epoch + 1)), cluster.Sent);
+            Assert.Contains((0, 1, new NewEpoch(epoch + 1)), cluster.SentMessages);
         }
 
         cluster.Kill(0);
@@ -69,7 +73,7 @@ public sealed class ForgedMessageTests
     }
 
     [Fact]
-    public void A_follower_does_not_let_a_replay_replace_what_it_has_committed()
+    public void Follower_rejects_a_replay_that_replaces_committed_transactions()
     {
         var cluster = new ScriptedCluster();
         cluster.Start(0, 1, 2);
@@ -79,13 +83,13 @@ public sealed class ForgedMessageTests
         cluster.Rewrite = message =>
             message switch
             {
-                HistoryReplay => new HistoryReplay(KeptCount: 0),
+                HistoryReplay => new HistoryReplay(PrefixLength: 0),
                 NewLeader proposal => proposal with { CommittedCount = 0 },
                 _ => message,
             };
         cluster.Start(0);
 
-        Assert.Contains(cluster.Printed, printed =>
+        Assert.Contains(cluster.PrintedLines, printed =>
             printed.Line.Contains("unexpected HistoryReplay", StringComparison.Ordinal)
         );
         Assert.Contains("READING", cluster.Execute(0, "read a"));
@@ -119,7 +123,7 @@ public sealed class ForgedMessageTests
     [InlineData("transaction_commit", MaxCount, 4)]
     [InlineData("heartbeat", MaxEpoch, 1)]
     [InlineData("heartbeat_acknowledge", MaxEpoch, 1)]
-    public void An_absurd_number_in_any_message_has_no_lasting_effect(string kind, long value, params int[] elements)
+    public void Extreme_number_in_any_message_has_no_lasting_effect(string kind, long value, params int[] elements)
     {
         foreach (var element in elements)
         {

@@ -7,38 +7,41 @@ namespace Ordo.Classics.Tests.Files;
 public sealed class PeerProtocolTests
 {
     [Fact]
-    public void An_election_has_the_bytes_of_the_original() =>
-        Assert.Equal("ZWxlY3Rpb24=-MQ==-MA==-MA==\n", PeerProtocol.Format(new Election(new Rank(1, default))));
+    public void Election_request_matches_the_legacy_encoding() =>
+        Assert.Equal(
+            "ZWxlY3Rpb24=-MQ==-MA==-MA==\n",
+            PeerProtocol.Format(new ElectionRequest(new ElectionRank(1, default)))
+        );
 
     [Fact]
-    public void Every_message_is_parsed_as_it_was_sent()
+    public void Every_message_round_trips()
     {
-        var rank = new Rank(1, new Zxid(2, 3));
-        var command = ScriptedCluster.Parse("append a " + new string('€', FileCommand.MaxLength - 9));
+        var rank = new ElectionRank(1, new Zxid(2, 3));
+        var command = ScriptedCluster.ParseCommand("append a " + new string('€', FileCommand.MaxLength - 9));
         var transaction = new Transaction(new Zxid(4, 5), command, Origin: 6, RequestId: 7);
         Message[] messages =
         [
-            new Election(rank),
-            new HigherId(rank),
-            new LowerId(rank),
-            new Coordinator(rank, IsEstablished: true, Token: 4),
-            new Election(rank) { ClusterId = long.MaxValue },
-            new Coordinator(rank, IsEstablished: false, Token: 4) { ClusterId = 1 },
+            new ElectionRequest(rank),
+            new HigherIdResponse(rank),
+            new LowerIdResponse(rank),
+            new CoordinatorMessage(rank, IsEstablished: true, LeaderToken: 4),
+            new ElectionRequest(rank) { ClusterId = long.MaxValue },
+            new CoordinatorMessage(rank, IsEstablished: false, LeaderToken: 4) { ClusterId = 1 },
             new FollowerInfo(rank, 4, 5, 6, ulong.MaxValue, 7),
             new LeaderInfo(1),
             new HistoryConflict(),
             new NewEpoch(2),
-            new EpochAcknowledge(),
+            new EpochAck(),
             new HistoryReplay(3),
             new NewLeader(4, 5),
-            new NewLeaderAcknowledge(),
+            new NewLeaderAck(),
             new NewLeaderCommit(6),
             new TransactionRequest(command, 7, 8),
             new TransactionProposal(transaction),
-            new TransactionAcknowledge(transaction),
-            new TransactionCommit(transaction with { Origin = Transaction.Replayed }),
+            new TransactionAck(transaction),
+            new TransactionCommit(transaction with { Origin = Transaction.ReplayOrigin }),
             new Heartbeat(9),
-            new HeartbeatAcknowledge(10),
+            new HeartbeatAck(10),
         ];
 
         Assert.Equal(messages, messages.Select(PeerProtocol.Format).Select(PeerProtocol.Parse));
@@ -55,6 +58,6 @@ public sealed class PeerProtocolTests
     [InlineData("new_epoch|9223372036854775807")]
     [InlineData("history_replay|4294967296")]
     [InlineData("transaction_proposal|read a|1|0|0|0")]
-    public void An_invalid_message_is_rejected(string elements) =>
+    public void Rejects_an_invalid_message(string elements) =>
         Assert.Throws<FormatException>(() => PeerProtocol.Parse(Base64Message.Encode(elements.Split('|'))));
 }

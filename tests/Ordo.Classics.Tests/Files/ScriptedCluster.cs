@@ -11,7 +11,7 @@ internal sealed class ScriptedCluster
     private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(10);
 
     /// <summary>This is enough for an election and the delay before a quorum bootstraps a cluster.</summary>
-    private const double StartSeconds = 4;
+    private const double StartupSeconds = 4;
 
     private readonly FilesNode?[] _nodes = new FilesNode?[Servers.Length];
     private readonly List<byte[]>[] _disks =
@@ -26,41 +26,46 @@ internal sealed class ScriptedCluster
     private long _nextId;
 
     /// <summary>Decides from the sender, the receiver and the message whether the message is lost.</summary>
-    public Func<int, int, Message, bool> Drops { get; set; } = (_, _, _) => false;
+    public Func<int, int, Message, bool> ShouldDrop { get; set; } = (_, _, _) => false;
 
     /// <summary>Changes a message on its way to another server.</summary>
     public Func<Message, Message> Rewrite { get; set; } = message => message;
 
     /// <summary>The console lines so far.</summary>
-    public List<(int Server, string Line)> Printed { get; } = [];
+    public List<(int Server, string Line)> PrintedLines { get; } = [];
 
     /// <summary>The messages between servers so far, including the lost ones.</summary>
-    public List<(int From, int To, Message Message)> Sent { get; } = [];
+    public List<(int From, int To, Message Message)> SentMessages { get; } = [];
 
     /// <summary>The server that was established as the leader last.</summary>
-    public int Leader => Sent.FindLast(sent => sent.Message is NewLeaderCommit).From;
+    public int Leader => SentMessages.FindLast(sent => sent.Message is NewLeaderCommit).From;
 
-    public static FileCommand Parse(string line) =>
+    public static FileCommand ParseCommand(string line) =>
         FileCommand.TryParse(line, out var command) ? command : throw new ArgumentException(line);
 
     /// <summary>The token that a server has announced last.</summary>
-    public long TokenOf(int server) =>
-        Sent.Where(sent => sent.From == server).Select(sent => sent.Message).OfType<Coordinator>().Last().Token;
+    public long GetLeaderToken(int server) =>
+        SentMessages
+            .Where(sent => sent.From == server)
+            .Select(sent => sent.Message)
+            .OfType<CoordinatorMessage>()
+            .Last()
+            .LeaderToken;
 
     public void Start(params int[] servers)
     {
         foreach (var server in servers)
         {
-            Boot(server, importedHistory: null);
+            StartNode(server, importedHistory: null);
         }
 
-        Run(StartSeconds);
+        Run(StartupSeconds);
     }
 
-    public void StartFrom(int server, params Transaction[] importedHistory)
+    public void StartWithHistory(int server, params Transaction[] importedHistory)
     {
-        Boot(server, importedHistory);
-        Run(StartSeconds);
+        StartNode(server, importedHistory);
+        Run(StartupSeconds);
     }
 
     public void Kill(int server, bool losesDisk = false)
@@ -73,30 +78,30 @@ internal sealed class ScriptedCluster
 
         foreach (var peer in Servers)
         {
-            Step(peer, (node, effects) => node.OnDisconnected(Address.Node(server), _now, effects));
+            Step(peer, (node, effects) => node.OnDisconnected(Address.ForNode(server), _now, effects));
         }
     }
 
     /// <summary>Copies a server's disk. The result puts the copy back, as a restore from a backup does.</summary>
-    public Action BackUp(int server)
+    public Action BackUpDisk(int server)
     {
         List<byte[]> copy = [.. _disks[server]];
         return () => _disks[server] = copy;
     }
 
     public void Deliver(int from, int to, Message message) =>
-        Step(to, (node, effects) => node.Receive(Address.Node(from), message, _now, effects));
+        Step(to, (node, effects) => node.Receive(Address.ForNode(from), message, _now, effects));
 
     /// <summary>Sends a command without letting time pass.</summary>
     public Address Send(int server, string line)
     {
-        var client = Address.Client(++_nextId);
-        Step(server, (node, effects) => node.Receive(client, new ClientRequest(Parse(line)), _now, effects));
+        var client = Address.ForClient(++_nextId);
+        Step(server, (node, effects) => node.Receive(client, new ClientRequest(ParseCommand(line)), _now, effects));
         Run(seconds: 0);
         return client;
     }
 
-    public string ResponseTo(Address client)
+    public string WaitForResponse(Address client)
     {
         var deadline = _now + TimeSpan.FromSeconds(5);
         while (!_responses.ContainsKey(client) && _now < deadline)
@@ -107,7 +112,7 @@ internal sealed class ScriptedCluster
         return _responses[client];
     }
 
-    public string Execute(int server, string line) => ResponseTo(Send(server, line));
+    public string Execute(int server, string line) => WaitForResponse(Send(server, line));
 
     public void Run(double seconds)
     {
@@ -125,16 +130,16 @@ internal sealed class ScriptedCluster
             }
 
             _now += TickInterval;
-            foreach (var server in Servers.Where(server => _nodes[server]?.NextTick <= _now))
+            foreach (var server in Servers.Where(server => _nodes[server]?.NextTickAt <= _now))
             {
                 Step(server, (node, effects) => node.Tick(_now, effects));
             }
         }
     }
 
-    private void Boot(int server, Transaction[]? importedHistory)
+    private void StartNode(int server, Transaction[]? importedHistory)
     {
-        var options = new FilesNodeOptions(server, Servers, FirstId: ++_nextId << 32, Token: 1000 + _nextId)
+        var options = new FilesNodeOptions(server, Servers, IdSeed: ++_nextId << 32, LeaderToken: 1000 + _nextId)
         {
             ReplayWindowBytes = 100,
         };
@@ -142,7 +147,7 @@ internal sealed class ScriptedCluster
         Step(server, (node, effects) => node.Start(_now, effects));
     }
 
-    private void Step(int server, Action<FilesNode, Effects<Message>> input)
+    private void Step(int server, Action<FilesNode, Effects<Message>> applyInput)
     {
         if (_nodes[server] is not { } node)
         {
@@ -150,9 +155,9 @@ internal sealed class ScriptedCluster
         }
 
         var effects = new Effects<Message>();
-        input(node, effects);
+        applyInput(node, effects);
         _disks[server].AddRange(effects.Records);
-        Printed.AddRange(effects.Lines.Select(line => (server, line)));
+        PrintedLines.AddRange(effects.ConsoleLines.Select(line => (server, line)));
         foreach (var (to, message) in effects.Messages)
         {
             if (message is ClientResponse response)
@@ -162,8 +167,8 @@ internal sealed class ScriptedCluster
             else if (!to.IsClient)
             {
                 var receiver = (int)to.Number;
-                Sent.Add((server, receiver, message));
-                if (!Drops(server, receiver, message))
+                SentMessages.Add((server, receiver, message));
+                if (!ShouldDrop(server, receiver, message))
                 {
                     _network.Enqueue(() => Deliver(server, receiver, Rewrite(message)));
                 }

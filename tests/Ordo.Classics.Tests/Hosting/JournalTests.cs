@@ -7,9 +7,9 @@ namespace Ordo.Classics.Tests.Hosting;
 public sealed class JournalTests
 {
     [Fact]
-    public void A_crash_keeps_every_completed_batch_and_all_or_none_of_the_next()
+    public void Crash_keeps_every_completed_batch_and_all_or_none_of_the_next()
     {
-        foreach (var seed in TestSeed.Range(fixedCount: 30))
+        foreach (var seed in TestSeed.GetSeeds(fixedCount: 30))
         {
             var random = new SeededRandom(seed);
             var disk = new MemoryDisk();
@@ -20,21 +20,24 @@ public sealed class JournalTests
                 var journal = Journal.Open(disk, out var recovered);
                 Assert.True(AreEqual(recovered, durable) || AreEqual(recovered, attempted), $"Seed {seed}");
                 durable = [.. recovered];
-                disk.FailAllAfter(random.Below(60));
+                disk.InjectPermanentFailure(random.Next(60));
                 try
                 {
                     while (true)
                     {
-                        var batch = Enumerable.Range(0, 1 + random.Below(3)).Select(_ => RandomRecord(random)).ToList();
-                        var replaces = random.Chance(0.3);
-                        attempted = replaces ? batch : [.. durable, .. batch];
-                        journal.Write(batch, replaces);
+                        var batch = Enumerable
+                            .Range(0, 1 + random.Next(3))
+                            .Select(_ => CreateRandomRecord(random))
+                            .ToList();
+                        var replacesRecords = random.NextBool(0.3);
+                        attempted = replacesRecords ? batch : [.. durable, .. batch];
+                        journal.Write(batch, replacesRecords);
                         durable = attempted;
                     }
                 }
-                catch (Exception error) when (error is IOException or LogBrokenException)
+                catch (Exception error) when (error is IOException or WalFailedException)
                 {
-                    disk.Crash(random);
+                    disk.SimulatePowerLoss(random);
                 }
             }
         }
@@ -56,13 +59,13 @@ public sealed class JournalTests
         Assert.Equal([new byte[50_000], [199]], records);
     }
 
-    private static byte[] RandomRecord(SeededRandom random)
+    private static byte[] CreateRandomRecord(SeededRandom random)
     {
-        var record = new byte[random.Below(random.Chance(0.3) ? 150_000 : 50)];
-        Array.Fill(record, (byte)random.Below(256));
+        var record = new byte[random.Next(random.NextBool(0.3) ? 150_000 : 50)];
+        Array.Fill(record, (byte)random.Next(256));
         return record;
     }
 
-    private static bool AreEqual(IReadOnlyList<byte[]> one, List<byte[]> other) =>
-        one.Count == other.Count && one.Zip(other).All(pair => pair.First.AsSpan().SequenceEqual(pair.Second));
+    private static bool AreEqual(IReadOnlyList<byte[]> left, List<byte[]> right) =>
+        left.Count == right.Count && left.Zip(right).All(pair => pair.First.AsSpan().SequenceEqual(pair.Second));
 }

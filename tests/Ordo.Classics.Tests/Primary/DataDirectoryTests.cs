@@ -14,64 +14,74 @@ public sealed class DataDirectoryTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public void A_run_starts_above_the_servers_that_are_no_longer_configured()
+    public void Startup_continues_above_the_state_of_removed_servers()
     {
-        Store(1, new ServerState(Protocol.Primary, Servers: 3, View: 1, LastId: 10));
-        Store(2, new ServerState(Protocol.Primary, Servers: 3, View: 5, LastId: 70));
-        Store(3, new ServerState(Protocol.Primary, Servers: 3, View: 6, LastId: 69));
-        Data.PrepareRun(Protocol.Primary, servers: 1);
+        WriteJournal(1, new ServerState(OrderingProtocol.Primary, ServerCount: 3, View: 1, LastId: 10));
+        WriteJournal(2, new ServerState(OrderingProtocol.Primary, ServerCount: 3, View: 5, LastId: 70));
+        WriteJournal(3, new ServerState(OrderingProtocol.Primary, ServerCount: 3, View: 6, LastId: 69));
+        Data.SynchronizeServerStates(OrderingProtocol.Primary, serverCount: 1);
 
-        using var journal = Data.OpenServer(1, Protocol.Primary, servers: 1, out var state);
+        using var journal = Data.OpenServer(1, OrderingProtocol.Primary, serverCount: 1, out var state);
         Assert.Equal(70, state!.LastId);
         Assert.True(state.View > 6);
 
         // Servers 2 and 3 are a quorum of the old configuration, so they must not run with it again.
-        AssertRejected("last used with 1 servers", () => Data.OpenServer(2, Protocol.Primary, servers: 3, out _));
+        AssertRejected("last used with 1 servers", () =>
+            Data.OpenServer(2, OrderingProtocol.Primary, serverCount: 3, out _)
+        );
     }
 
     [Fact]
-    public void A_run_does_not_start_if_the_missing_directories_may_have_held_the_last_id()
+    public void Startup_fails_if_missing_directories_may_contain_the_last_id()
     {
-        Store(3, new ServerState(Protocol.Primary, Servers: 3, View: 1, LastId: 10));
-        AssertRejected("only 1 of the 3 servers", () => Data.PrepareRun(Protocol.Primary, servers: 3));
+        WriteJournal(3, new ServerState(OrderingProtocol.Primary, ServerCount: 3, View: 1, LastId: 10));
+        AssertRejected("only 1 of the 3 servers", () =>
+            Data.SynchronizeServerStates(OrderingProtocol.Primary, serverCount: 3)
+        );
     }
 
     [Fact]
-    public void A_run_does_not_start_while_a_server_of_the_last_run_is_running()
+    public void Startup_fails_while_a_server_of_the_previous_run_is_running()
     {
-        using var running = Data.OpenServer(5, Protocol.Primary, servers: 5, out _);
-        AssertRejected("in use", () => Data.PrepareRun(Protocol.Primary, servers: 3));
+        using var running = Data.OpenServer(5, OrderingProtocol.Primary, serverCount: 5, out _);
+        AssertRejected("in use", () => Data.SynchronizeServerStates(OrderingProtocol.Primary, serverCount: 3));
     }
 
     [Fact]
-    public void A_single_server_cannot_change_the_protocol()
+    public void Single_server_cannot_change_the_protocol()
     {
-        Store(1, new ServerState(Protocol.Primary, Servers: 3, View: 1, LastId: 10));
-        AssertRejected("--protocol primary", () => Data.OpenServer(1, Protocol.Multicast, servers: 3, out _));
+        WriteJournal(1, new ServerState(OrderingProtocol.Primary, ServerCount: 3, View: 1, LastId: 10));
+        AssertRejected("--protocol primary", () =>
+            Data.OpenServer(1, OrderingProtocol.Multicast, serverCount: 3, out _)
+        );
     }
 
     [Fact]
-    public void A_directory_of_the_topic_based_version_is_rejected()
+    public void Rejects_a_directory_of_the_topic_based_version()
     {
         Directory.CreateDirectory(_folder["server-1"]);
         File.WriteAllText(_folder["server-1/member"], "");
-        AssertRejected("topic-based version", () => Data.PrepareRun(Protocol.Primary, servers: 3));
-        AssertRejected("topic-based version", () => Data.OpenServer(1, Protocol.Primary, servers: 3, out _));
+        AssertRejected("topic-based version", () =>
+            Data.SynchronizeServerStates(OrderingProtocol.Primary, serverCount: 3)
+        );
+        AssertRejected("topic-based version", () =>
+            Data.OpenServer(1, OrderingProtocol.Primary, serverCount: 3, out _)
+        );
     }
 
     [Fact]
-    public void A_journal_of_another_system_is_rejected()
+    public void Rejects_a_journal_of_another_system()
     {
-        Store(1, [1, 2, 3]);
-        AssertRejected("another system", () => Data.PrepareRun(Protocol.Primary, servers: 3));
+        WriteJournal(1, [1, 2, 3]);
+        AssertRejected("another system", () => Data.SynchronizeServerStates(OrderingProtocol.Primary, serverCount: 3));
     }
 
     private static void AssertRejected(string reason, Action action) =>
         Assert.Contains(reason, Assert.Throws<CommandException>(action).Message, StringComparison.Ordinal);
 
-    private void Store(int server, ServerState state) => Store(server, state.Encode());
+    private void WriteJournal(int server, ServerState state) => WriteJournal(server, state.Encode());
 
-    private void Store(int server, byte[] record)
+    private void WriteJournal(int server, byte[] record)
     {
         using var journal = Journal.Open(_folder[$"server-{server}"], out _);
         journal.Write([record], replacesRecords: true);

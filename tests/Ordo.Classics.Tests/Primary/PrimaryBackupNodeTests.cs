@@ -14,137 +14,149 @@ public sealed class PrimaryBackupNodeTests
     private Instant _now;
 
     [Fact]
-    public void The_requesting_server_is_updated_after_all_other_live_servers()
+    public void Requesting_server_is_updated_after_all_other_live_servers()
     {
-        var view = StartPrimary(servers: 5);
-        Assert.Equal([3, 4, 5], Receivers<UpdateId>(Receive(2, new InsertIntoQueue(view, Request: 7))));
+        var view = StartPrimary(serverCount: 5);
+        Assert.Equal([3, 4, 5], GetReceivers<UpdateId>(Receive(2, new InsertIntoQueue(view, RequestId: 7))));
         Assert.Empty(Receive(3, new UpdateAck(view, Id: 1, LastId: 1)));
         Assert.Empty(Receive(4, new UpdateAck(view, Id: 1, LastId: 1))); // This is a quorum, but server 5 is live.
         Assert.DoesNotContain(Tick(NodeSettings.TickInterval), sent => sent is (2, UpdateId { Id: 1 }));
         Assert.Contains(Receive(5, new UpdateAck(view, Id: 1, LastId: 1)), sent =>
-            sent is (2, UpdateId { Id: 1, Requests: [7], IsCommitted: true })
+            sent is (2, UpdateId { Id: 1, RequestIds: [7], IsCommitted: true })
         );
     }
 
     [Fact]
-    public void A_silent_backup_is_skipped_and_the_requesting_server_completes_the_quorum()
+    public void Unresponsive_backup_is_skipped_and_the_requester_completes_the_quorum()
     {
-        var view = StartPrimary(servers: 3);
-        Receive(2, new InsertIntoQueue(view, Request: 7));
+        var view = StartPrimary(serverCount: 3);
+        Receive(2, new InsertIntoQueue(view, RequestId: 7));
         var sent = Tick(NodeSettings.DefaultFailureTimeout);
-        Assert.Contains(sent, each => each is (2, UpdateId { Id: 1, IsCommitted: false }));
-        Assert.DoesNotContain(sent, each => each.Message is UpdateId { IsCommitted: true });
-        Assert.Contains(Receive(2, new UpdateAck(view, Id: 1, LastId: 1)), each =>
-            each is (2, UpdateId { Id: 1, IsCommitted: true })
+        Assert.Contains(sent, outgoing => outgoing is (2, UpdateId { Id: 1, IsCommitted: false }));
+        Assert.DoesNotContain(sent, outgoing => outgoing.Message is UpdateId { IsCommitted: true });
+        Assert.Contains(Receive(2, new UpdateAck(view, Id: 1, LastId: 1)), outgoing =>
+            outgoing is (2, UpdateId { Id: 1, IsCommitted: true })
         );
     }
 
     [Fact]
-    public void A_primary_without_a_quorum_issues_no_id()
+    public void Primary_without_a_quorum_issues_no_id()
     {
-        StartPrimary(servers: 3);
-        _node.OnDisconnected(Address.Node(2), _now, _effects);
-        _node.OnDisconnected(Address.Node(3), _now, _effects);
-        _node.Receive(Address.Client(1), new GetId(), _now, _effects);
+        StartPrimary(serverCount: 3);
+        _node.OnDisconnected(Address.ForNode(2), _now, _effects);
+        _node.OnDisconnected(Address.ForNode(3), _now, _effects);
+        _node.Receive(Address.ForClient(1), new GetIdRequest(), _now, _effects);
         var sent = Tick(NodeSettings.DefaultFailureTimeout).Concat(Tick(TimeSpan.FromMinutes(1)));
-        Assert.IsType<Unavailable>(Assert.Single(sent, each => each.Message is not UpdateId).Message);
+        Assert.IsType<UnavailableResponse>(Assert.Single(sent, outgoing => outgoing.Message is not UpdateId).Message);
     }
 
     [Fact]
-    public void A_server_with_an_empty_directory_joins_no_quorum_until_all_others_have_responded()
+    public void Empty_server_joins_no_quorum_until_all_others_have_responded()
     {
-        Start(number: 5, servers: 5, stored: null);
+        Start(number: 5, serverCount: 5, stored: null);
         foreach (var server in (int[])[1, 2, 3])
         {
-            Receive(server, new Status(Incarnation, HasState: true, HasPrimary: true, View: 1, LastId: 40));
+            Receive(server, new StatusResponse(Incarnation, HasState: true, HasPrimary: true, View: 1, LastId: 40));
         }
 
-        Assert.Empty(Receive(1, new UpdateId(View: 1, Id: 41, Requester: 1, Requests: [7], IsCommitted: false)));
+        Assert.Empty(Receive(1, new UpdateId(View: 1, Id: 41, Requester: 1, RequestIds: [7], IsCommitted: false)));
         Assert.Empty(Receive(2, new Prepare(View: 2)));
 
         // Only server 4 knows of view 4, which this server may have promised before it lost its disk.
-        Receive(4, new Status(Incarnation, HasState: true, HasPrimary: true, View: 4, LastId: 39));
+        Receive(4, new StatusResponse(Incarnation, HasState: true, HasPrimary: true, View: 4, LastId: 39));
         Assert.Empty(Receive(2, new Prepare(View: 2)));
         Assert.Equal([(4, new Promise(View: 4, LastId: 40))], Receive(4, new Prepare(View: 4)));
     }
 
     [Fact]
-    public void Two_empty_directories_of_three_do_not_recover_from_the_third()
+    public void Two_empty_servers_of_three_do_not_recover_from_the_third()
     {
-        Start(number: 1, servers: 3, stored: null);
-        Receive(2, new Status(Incarnation, HasState: false, HasPrimary: false, View: 0, LastId: 0));
-        Receive(3, new Status(Incarnation, HasState: true, HasPrimary: false, View: 3, LastId: 40));
+        Start(number: 1, serverCount: 3, stored: null);
+        Receive(2, new StatusResponse(Incarnation, HasState: false, HasPrimary: false, View: 0, LastId: 0));
+        Receive(3, new StatusResponse(Incarnation, HasState: true, HasPrimary: false, View: 3, LastId: 40));
         Assert.Empty(Receive(3, new Prepare(View: 6)));
     }
 
     [Fact]
-    public void A_server_of_a_new_cluster_joins_no_view_until_a_status_shows_that_one_has_started()
+    public void Server_of_a_new_cluster_joins_no_view_until_a_status_reports_one()
     {
-        Start(number: 2, servers: 3, new ServerState(Protocol.Primary, Servers: 3, View: 0, LastId: 0));
+        Start(number: 2, serverCount: 3, new ServerState(OrderingProtocol.Primary, ServerCount: 3, View: 0, LastId: 0));
         Assert.Empty(Receive(1, new Prepare(View: 1)));
 
         // Server 3 need not respond, because this server has its data.
-        Receive(1, new Status(Incarnation, HasState: true, HasPrimary: true, View: 1, LastId: 0));
+        Receive(1, new StatusResponse(Incarnation, HasState: true, HasPrimary: true, View: 1, LastId: 0));
         Assert.Equal([(1, new Promise(View: 1, LastId: 0))], Receive(1, new Prepare(View: 1)));
     }
 
     [Fact]
-    public void A_backup_does_not_pass_on_an_id_that_a_foreign_primary_repeats()
+    public void Backup_does_not_return_an_id_that_a_legacy_primary_repeats()
     {
-        Start(number: 2, servers: 3, new ServerState(Protocol.Primary, Servers: 3, View: 0, LastId: 40));
-        Receive(1, new ForeignServerFound());
-        _node.Receive(Address.Client(1), new GetId(), _now, _effects);
-        Assert.IsType<ForeignInsertIntoQueue>(Assert.Single(TakeMessages()).Message);
-        Assert.IsType<Unavailable>(Assert.Single(Receive(1, new ForeignUpdateId(Id: 1, Requester: 2))).Message);
+        Start(
+            number: 2,
+            serverCount: 3,
+            new ServerState(OrderingProtocol.Primary, ServerCount: 3, View: 0, LastId: 40)
+        );
+        Receive(1, new LegacyServerDetected());
+        _node.Receive(Address.ForClient(1), new GetIdRequest(), _now, _effects);
+        Assert.IsType<LegacyInsertIntoQueue>(Assert.Single(DrainMessages()).Message);
+        Assert.IsType<UnavailableResponse>(Assert.Single(Receive(1, new LegacyUpdateId(Id: 1, Requester: 2))).Message);
     }
 
     [Fact]
-    public void One_stray_update_does_not_make_the_ids_of_a_foreign_primary_look_repeated()
+    public void One_stray_update_does_not_make_legacy_primary_ids_look_like_duplicates()
     {
-        Start(number: 2, servers: 3, new ServerState(Protocol.Primary, Servers: 3, View: 0, LastId: 40));
-        Receive(1, new ForeignServerFound());
-        Receive(1, new ForeignUpdateId(Id: 1_000_000, Requester: 3));
-        _node.Receive(Address.Client(1), new GetId(), _now, _effects);
-        TakeMessages();
-        Assert.Equal([(1, new IdIssued(41))], Receive(1, new ForeignUpdateId(Id: 41, Requester: 2)));
+        Start(
+            number: 2,
+            serverCount: 3,
+            new ServerState(OrderingProtocol.Primary, ServerCount: 3, View: 0, LastId: 40)
+        );
+        Receive(1, new LegacyServerDetected());
+        Receive(1, new LegacyUpdateId(Id: 1_000_000, Requester: 3));
+        _node.Receive(Address.ForClient(1), new GetIdRequest(), _now, _effects);
+        DrainMessages();
+        Assert.Equal([(1, new IdIssuedResponse(41))], Receive(1, new LegacyUpdateId(Id: 41, Requester: 2)));
     }
 
     [Fact]
-    public void A_backup_that_has_missed_updates_of_a_foreign_primary_catches_up_with_the_second_one()
+    public void Lagging_backup_catches_up_on_the_second_update_from_a_legacy_primary()
     {
-        Start(number: 2, servers: 3, stored: null);
-        Receive(1, new ForeignServerFound());
-        _node.Receive(Address.Client(1), new GetId(), _now, _effects);
-        TakeMessages();
-        Assert.Equal([(1, new ForeignInsertIntoQueue())], Receive(1, new ForeignUpdateId(Id: 500, Requester: 2)));
-        Assert.Equal([(1, new IdIssued(501))], Receive(1, new ForeignUpdateId(Id: 501, Requester: 2)));
+        Start(number: 2, serverCount: 3, stored: null);
+        Receive(1, new LegacyServerDetected());
+        _node.Receive(Address.ForClient(1), new GetIdRequest(), _now, _effects);
+        DrainMessages();
+        Assert.Equal([(1, new LegacyInsertIntoQueue())], Receive(1, new LegacyUpdateId(Id: 500, Requester: 2)));
+        Assert.Equal([(1, new IdIssuedResponse(501))], Receive(1, new LegacyUpdateId(Id: 501, Requester: 2)));
     }
 
-    private static IEnumerable<long> Receivers<T>(IEnumerable<(long To, Message Message)> messages) =>
+    private static IEnumerable<long> GetReceivers<T>(IEnumerable<(long To, Message Message)> messages) =>
         messages.Where(sent => sent.Message is T).Select(sent => sent.To);
 
-    private void Start(int number, int servers, ServerState? stored)
+    private void Start(int number, int serverCount, ServerState? stored)
     {
-        var settings = new NodeSettings(number, servers, NodeSettings.DefaultFailureTimeout, Incarnation);
+        var settings = new NodeSettings(number, serverCount, NodeSettings.DefaultFailureTimeout, Incarnation);
         _node = new PrimaryBackupNode(settings, stored);
         _node.Start(_now, _effects);
-        TakeMessages();
+        DrainMessages();
     }
 
     /// <summary>Makes server 1 the primary, with all backups live, and returns its view.</summary>
-    private long StartPrimary(int servers)
+    private long StartPrimary(int serverCount)
     {
-        Start(number: 1, servers, new ServerState(Protocol.Primary, servers, View: servers, LastId: 0));
-        var view = servers + 1;
+        Start(
+            number: 1,
+            serverCount,
+            new ServerState(OrderingProtocol.Primary, serverCount, View: serverCount, LastId: 0)
+        );
+        var view = serverCount + 1;
         Message[] responses =
         [
-            new Status(Incarnation, HasState: true, HasPrimary: false, View: servers, LastId: 0),
+            new StatusResponse(Incarnation, HasState: true, HasPrimary: false, View: serverCount, LastId: 0),
             new Promise(view, LastId: 0),
             new UpdateAck(view, Id: 0, LastId: 0),
         ];
         foreach (var response in responses)
         {
-            for (var backup = 2; backup <= servers; backup++)
+            for (var backup = 2; backup <= serverCount; backup++)
             {
                 Receive(backup, response);
             }
@@ -155,18 +167,18 @@ public sealed class PrimaryBackupNodeTests
 
     private List<(long To, Message Message)> Receive(int from, Message message)
     {
-        _node.Receive(Address.Node(from), message, _now, _effects);
-        return TakeMessages();
+        _node.Receive(Address.ForNode(from), message, _now, _effects);
+        return DrainMessages();
     }
 
     private List<(long To, Message Message)> Tick(TimeSpan elapsed)
     {
         _now += elapsed;
         _node.Tick(_now, _effects);
-        return TakeMessages();
+        return DrainMessages();
     }
 
-    private List<(long To, Message Message)> TakeMessages()
+    private List<(long To, Message Message)> DrainMessages()
     {
         var messages = _effects.Messages.Select(sent => (sent.To.Number, sent.Message)).ToList();
         _effects.Clear();

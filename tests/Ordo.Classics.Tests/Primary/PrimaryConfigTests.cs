@@ -12,20 +12,20 @@ public sealed class PrimaryConfigTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public void The_keys_of_the_original_are_read_without_a_warning()
+    public void Reads_the_legacy_keys_without_a_warning()
     {
         var config = Read(
             """{"MASTER_ADDRESS": "0.0.0.0", "MASTER_PORT": 4000, "NO_OF_SERVERS": 5, "PORT_START_RANGE": 7000}"""
         );
         Assert.Equal(
             ("0.0.0.0", 4000, 5, 7000),
-            (config.Address, config.ControllerPort, config.Servers, config.StartPort)
+            (config.Address, config.ControllerPort, config.ServerCount, config.StartPort)
         );
         Assert.Empty(_warnings);
     }
 
     [Fact]
-    public void An_unknown_key_is_ignored_with_a_warning()
+    public void Ignores_an_unknown_key_with_a_warning()
     {
         Assert.Equal(new PrimaryConfig(), Read("""{"NO_OF_SERVER": 2}"""));
         Assert.Contains("unknown key 'NO_OF_SERVER'", Assert.Single(_warnings));
@@ -38,7 +38,7 @@ public sealed class PrimaryConfigTests : IDisposable
     [InlineData("""{"NO_OF_SERVERS": 0}""", "NO_OF_SERVERS is 0. Use 1 to 25.")]
     [InlineData("[]", "expected a JSON object")]
     [InlineData("{\nrubbish", "line 2: expected JSON")]
-    public void An_invalid_file_is_rejected_with_the_cause(string json, string message) =>
+    public void Rejects_an_invalid_file_and_reports_the_cause(string json, string message) =>
         Assert.Contains(message, Assert.Throws<CommandException>(() => Read(json)).Message);
 
     private PrimaryConfig Read(string json)

@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using Ordo.Classics.Primary;
-using static Ordo.Classics.Tests.Primary.PrimaryCluster;
+using static Ordo.Classics.Tests.Primary.PrimaryClusterHarness;
 
 namespace Ordo.Classics.Tests.Primary;
 
@@ -10,7 +10,7 @@ public sealed class PrimaryFailureTests : IAsyncDisposable
 {
     private const int IdsPerPhase = 50;
 
-    private readonly PrimaryCluster _cluster = new();
+    private readonly PrimaryClusterHarness _cluster = new();
     private readonly ConcurrentQueue<long> _ids = [];
 
     public ValueTask DisposeAsync() => _cluster.DisposeAsync();
@@ -18,10 +18,14 @@ public sealed class PrimaryFailureTests : IAsyncDisposable
     [Theory]
     [InlineData(1, 2, 3)]
     [InlineData(3, 1, 2)]
-    public async Task Any_server_can_be_killed_under_load_and_started_again(int killed, int one, int other)
+    public async Task Any_server_can_be_killed_under_load_and_restarted(
+        int killed,
+        int firstSurvivor,
+        int secondSurvivor
+    )
     {
         var servers = await _cluster.StartServersAsync([1, 2, 3]);
-        await UnderLoadAsync([one, other, one, other], async () =>
+        await RunUnderLoadAsync([firstSurvivor, secondSurvivor, firstSurvivor, secondSurvivor], async () =>
         {
             await servers[killed].KillAsync();
             await WaitForIdsAsync();
@@ -31,17 +35,17 @@ public sealed class PrimaryFailureTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_paused_primary_is_replaced_and_repeats_no_id_when_it_continues()
+    public async Task Suspended_primary_is_replaced_and_repeats_no_id_after_it_resumes()
     {
         var servers = await _cluster.StartServersAsync([1, 2, 3]);
-        await UnderLoadAsync([1, 2, 3], async () =>
+        await RunUnderLoadAsync([1, 2, 3], async () =>
         {
-            Signals.StopProcess(servers[1].Id);
+            UnixProcess.Suspend(servers[1].Id);
             await WaitForIdsAsync();
-            Signals.ContinueProcess(servers[1].Id);
+            UnixProcess.Resume(servers[1].Id);
         });
         Assert.True(await _cluster.GetIdAsync(server: 1) > _ids.Max());
-        Assert.Contains(MessagesOf(servers[2]).Concat(MessagesOf(servers[3])), line =>
+        Assert.Contains(GetLogMessages(servers[2]).Concat(GetLogMessages(servers[3])), line =>
             line.EndsWith("is the primary server", StringComparison.Ordinal)
         );
     }
@@ -49,37 +53,43 @@ public sealed class PrimaryFailureTests : IAsyncDisposable
     [Theory]
     [InlineData("primary")]
     [InlineData("multicast")]
-    public async Task A_server_that_has_lost_its_directory_catches_up(string protocol)
+    public async Task Server_that_lost_its_data_directory_catches_up(string protocol)
     {
         var servers = await _cluster.StartServersAsync([1, 2, 3], "--protocol", protocol);
         await _cluster.GetIdAsync(server: 2);
-        var last = await _cluster.GetIdAsync(server: 1);
+        var lastId = await _cluster.GetIdAsync(server: 1);
         await servers[1].KillAsync();
         Directory.Delete(_cluster.Folder["ordo-data/primary/server-1"], recursive: true);
         await _cluster.StartServersAsync([1], "--protocol", protocol);
-        Assert.True(await _cluster.GetIdAsync(server: 1) > last);
+        Assert.True(await _cluster.GetIdAsync(server: 1) > lastId);
     }
 
     [Fact]
     public async Task Multicast_blocks_while_a_server_is_down_and_resumes_after_its_restart()
     {
-        string[] options = ["--protocol", "multicast", .. LongTimeout];
+        string[] options = ["--protocol", "multicast", .. LongTimeoutArguments];
         var servers = await _cluster.StartServersAsync([1, 2, 3], options);
         Assert.Equal(1, await _cluster.GetIdAsync(server: 3));
         await servers[3].KillAsync();
         var blocked = _cluster.GetIdAsync(server: 1);
 
         // Server 1 has multicast the request, failed to reach server 3, and skipped the ID that it had reserved.
-        await WaitForAsync(servers[1], "skipped ID 2, which an interrupted epoch may have issued on another server");
-        await WaitForAsync(servers[1], "Server 1 is waiting for server 3, because multicast needs all servers");
-        Assert.DoesNotContain("Updated id from 1 to 2 on server 1", MessagesOf(servers[1]));
+        await WaitForLogMessageAsync(
+            servers[1],
+            "skipped ID 2, which an interrupted epoch may have issued on another server"
+        );
+        await WaitForLogMessageAsync(
+            servers[1],
+            "Server 1 is waiting for server 3, because multicast needs all servers"
+        );
+        Assert.DoesNotContain("Updated id from 1 to 2 on server 1", GetLogMessages(servers[1]));
         Assert.False(blocked.IsCompleted);
         await _cluster.StartServersAsync([3], options);
         Assert.True(await blocked > 2);
     }
 
     [Fact]
-    public async Task Ids_continue_after_all_servers_are_killed_and_their_number_or_protocol_changes()
+    public async Task Ids_continue_across_restarts_that_change_the_server_count_or_protocol()
     {
         (int Servers, string Protocol)[] runs =
         [
@@ -92,14 +102,14 @@ public sealed class PrimaryFailureTests : IAsyncDisposable
         foreach (var (index, (servers, protocol)) in runs.Index())
         {
             _cluster.Configure(servers);
-            var controller = await _cluster.StartAsync(["--protocol", protocol, .. LongTimeout]);
+            var controller = await _cluster.StartAsync(["--protocol", protocol, .. LongTimeoutArguments]);
             Assert.Equal(index + 1, await _cluster.GetIdAsync(servers));
             await controller.KillAsync();
         }
     }
 
     /// <summary>Runs one client for each given server before, during and after a fault, and checks their IDs.</summary>
-    private async Task UnderLoadAsync(int[] servers, Func<Task> injectFault)
+    private async Task RunUnderLoadAsync(int[] servers, Func<Task> injectFault)
     {
         using var stop = new CancellationTokenSource();
         var clients = Task.WhenAll(servers.Select(server => RunClientAsync(server, stop.Token)));
@@ -124,7 +134,14 @@ public sealed class PrimaryFailureTests : IAsyncDisposable
         var previous = 0L;
         while (!stop.IsCancellationRequested)
         {
-            var id = (long)(await client.CallAsync(new XmlRpcCall("get_id", []), Until.Limit, CancellationToken.None))!;
+            var id = (long)
+                (
+                    await client.CallAsync(
+                        new XmlRpcCall("get_id", []),
+                        Eventually.DefaultTimeout,
+                        CancellationToken.None
+                    )
+                )!;
             Assert.True(id > previous, $"Server {server} returned ID {id} after ID {previous}.");
             previous = id;
             _ids.Enqueue(id);
@@ -134,6 +151,6 @@ public sealed class PrimaryFailureTests : IAsyncDisposable
     private Task WaitForIdsAsync()
     {
         var target = _ids.Count + IdsPerPhase;
-        return Until.TrueAsync($"the clients have {target} IDs", () => _ids.Count >= target);
+        return Eventually.TrueAsync($"the clients have {target} IDs", () => _ids.Count >= target);
     }
 }

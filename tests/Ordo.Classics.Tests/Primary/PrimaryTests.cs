@@ -3,7 +3,7 @@ using System.Net.Sockets;
 using System.Text;
 using Ordo.Classics.Core.Primary;
 using Ordo.Classics.Primary;
-using static Ordo.Classics.Tests.Primary.PrimaryCluster;
+using static Ordo.Classics.Tests.Primary.PrimaryClusterHarness;
 
 namespace Ordo.Classics.Tests.Primary;
 
@@ -11,47 +11,55 @@ namespace Ordo.Classics.Tests.Primary;
 [Tier(TestTier.Integration)]
 public sealed class PrimaryTests : IAsyncDisposable
 {
-    private const string Page = "systems/Ordo.Classics/docs/PRIMARY.md";
+    private const string DocPath = "systems/Ordo.Classics/docs/PRIMARY.md";
 
-    private readonly PrimaryCluster _cluster = new();
+    private readonly PrimaryClusterHarness _cluster = new();
 
     public ValueTask DisposeAsync() => _cluster.DisposeAsync();
 
     [Fact]
     [Tier(TestTier.Default)]
-    public async Task The_sample_session_prints_what_the_page_shows()
+    public async Task Sample_session_output_matches_the_documentation()
     {
-        var commands = Guide.Commands(Page);
-        var start = Assert.Single(commands, command => command.IsServer).Line;
+        var commands = MarkdownGuide.ReadShellCommands(DocPath);
+        var startCommand = Assert.Single(commands, command => command.IsServer).Line;
         var controller = _cluster.Track(
-            RunningProgram.Shell(_cluster.Folder.Path, $"exec {start} --failure-timeout 60")
+            TestProcess.StartShell(_cluster.Folder.Path, $"exec {startCommand} --failure-timeout 60")
         );
-        await WaitForAsync(controller, "Primary server got details of all other servers");
+        await WaitForLogMessageAsync(controller, "Primary server got details of all other servers");
 
-        var page = File.ReadAllText(Repository.PathOf(Page));
+        var documentation = File.ReadAllText(Repository.GetFullPath(DocPath));
         foreach (var (index, (line, _)) in commands.Where(command => !command.IsServer).Index())
         {
-            await using var client = RunningProgram.Shell(_cluster.Folder.Path, ReplacePorts(line, toPage: false));
-            Assert.Equal([$"Current ID is : {index + 1} "], (await client.FinishedAsync()).Succeeded());
+            await using var client = TestProcess.StartShell(
+                _cluster.Folder.Path,
+                ReplacePorts(line, toDocumented: false)
+            );
+            Assert.Equal([$"Current ID is : {index + 1} "], (await client.WaitForResultAsync()).AssertSuccess());
         }
 
         // The servers print concurrently, so the order of their lines varies.
-        var shown = page.Split('\n').Where(line => line.Contains("[INFO ]", StringComparison.Ordinal)).ToList();
-        await Until.TrueAsync("all lines of the page are printed", () => controller.Output.Count >= shown.Count);
-        Assert.Equal(
-            shown.Select(line => line.Split("[INFO ] ")[1]).Order(),
-            MessagesOf(controller).Select(line => ReplacePorts(line, toPage: true)).Order()
+        var documentedLines = documentation
+            .Split('\n')
+            .Where(line => line.Contains("[INFO ]", StringComparison.Ordinal))
+            .ToList();
+        await Eventually.TrueAsync("all lines of the page are printed", () =>
+            controller.OutputLines.Count >= documentedLines.Count
         );
-        Assert.Matches(@"^\[\d{4}-\d\d-\d\d \d\d:\d\d:\d\d\] \[INFO \] Starting 3 servers$", controller.Output[1]);
-        await Until.TrueAsync("log.txt has the same lines", () =>
-            File.ReadAllLines(_cluster.Folder["log.txt"]).SequenceEqual(controller.Output)
+        Assert.Equal(
+            documentedLines.Select(line => line.Split("[INFO ] ")[1]).Order(),
+            GetLogMessages(controller).Select(line => ReplacePorts(line, toDocumented: true)).Order()
+        );
+        Assert.Matches(@"^\[\d{4}-\d\d-\d\d \d\d:\d\d:\d\d\] \[INFO \] Starting 3 servers$", controller.OutputLines[1]);
+        await Eventually.TrueAsync("log.txt has the same lines", () =>
+            File.ReadAllLines(_cluster.Folder["log.txt"]).SequenceEqual(controller.OutputLines)
         );
     }
 
     [Fact]
-    public async Task The_three_published_sessions_get_the_published_ids()
+    public async Task Three_published_sessions_get_the_published_ids()
     {
-        await _cluster.StartAsync(LongTimeout);
+        await _cluster.StartAsync(LongTimeoutArguments);
         Assert.Equal([1, 2, 3], await _cluster.RunPythonClientsAsync(calls: 1, 1, 2, 3));
         Assert.Equal([4, 5, 6, 7, 8, 9], await _cluster.RunPythonClientsAsync(calls: 6, 2));
         Assert.Equal([10, 11, 12, 13], await _cluster.RunPythonClientsAsync(calls: 1, 2, 2, 2, 2));
@@ -62,7 +70,7 @@ public sealed class PrimaryTests : IAsyncDisposable
     [InlineData("multicast")]
     public async Task Two_hundred_concurrent_calls_get_exactly_the_ids_1_to_200(string protocol)
     {
-        var controller = await _cluster.StartAsync(["--protocol", protocol, "--processes", .. LongTimeout]);
+        var controller = await _cluster.StartAsync(["--protocol", protocol, "--processes", .. LongTimeoutArguments]);
         var servers = Enumerable.Range(0, 50).Select(client => (client % 3) + 1).ToArray();
         var expected = Enumerable.Range(1, 200).Select(id => (long)id).ToList();
         Assert.Equal(expected, await _cluster.RunPythonClientsAsync(calls: 4, servers));
@@ -70,10 +78,10 @@ public sealed class PrimaryTests : IAsyncDisposable
         for (var server = 1; server <= 3; server++)
         {
             var suffix = $" on server {server}";
-            await WaitForAsync(controller, $"Updated id from 199 to 200{suffix}");
+            await WaitForLogMessageAsync(controller, $"Updated id from 199 to 200{suffix}");
             Assert.Equal(
                 expected.Select(id => $"Updated id from {id - 1} to {id}{suffix}"),
-                MessagesOf(controller).Where(line => line.EndsWith(suffix, StringComparison.Ordinal))
+                GetLogMessages(controller).Where(line => line.EndsWith(suffix, StringComparison.Ordinal))
             );
         }
 
@@ -81,62 +89,66 @@ public sealed class PrimaryTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Foreign_backups_receive_update_id_and_the_requesting_one_is_last()
+    public async Task Legacy_backups_receive_update_id_with_the_requester_last()
     {
-        var backups = await _cluster.StartForeignServersAsync(2, 3);
-        await _cluster.StartServersAsync([1], LongTimeout);
+        var backups = await _cluster.StartLegacyServersAsync(2, 3);
+        await _cluster.StartServersAsync([1], LongTimeoutArguments);
         Assert.Equal(1, await _cluster.GetIdAsync(server: 2));
         Assert.Equal(2, await _cluster.GetIdAsync(server: 3));
-        await WaitForAsync(backups, "3 update_id('2', '3')");
+        await WaitForLogMessageAsync(backups, "3 update_id('2', '3')");
         Assert.Equal(
             ["3 update_id('1', '2')", "2 update_id('1', '2')", "2 update_id('2', '3')", "3 update_id('2', '3')"],
-            backups.Output.Skip(1)
+            backups.OutputLines.Skip(1)
         );
     }
 
     [Fact]
-    public async Task A_foreign_backup_works_beside_our_primary_and_our_backup()
+    public async Task Legacy_backup_interoperates_with_an_Ordo_primary_and_backup()
     {
-        var foreign = await _cluster.StartForeignServersAsync(2);
-        await _cluster.StartServersAsync([1, 3], LongTimeout);
+        var legacyBackup = await _cluster.StartLegacyServersAsync(2);
+        await _cluster.StartServersAsync([1, 3], LongTimeoutArguments);
         var ids = await _cluster.RunPythonClientsAsync(calls: 10, 1, 2, 3, 3);
         Assert.Equal(Enumerable.Range(1, 40).Select(id => (long)id), ids);
-        await foreign.LineAsync(line => line.StartsWith("2 update_id('40'", StringComparison.Ordinal));
-        Assert.Equal(ids.Select(id => $"{id}"), foreign.Output.Skip(1).Select(line => line.Split('\'')[1]));
+        await legacyBackup.WaitForOutputLineAsync(line =>
+            line.StartsWith("2 update_id('40'", StringComparison.Ordinal)
+        );
+        Assert.Equal(ids.Select(id => $"{id}"), legacyBackup.OutputLines.Skip(1).Select(line => line.Split('\'')[1]));
     }
 
     [Fact]
-    public async Task Our_backups_work_beside_a_foreign_primary_and_ignore_stray_updates()
+    public async Task Backups_interoperate_with_a_legacy_primary_and_ignore_stray_updates()
     {
-        var primary = await _cluster.StartForeignServersAsync(1);
-        var backups = await _cluster.StartServersAsync([2, 3], LongTimeout);
-        await CallAsync(_cluster.InternalPort(2), "update_id", $"{JumpLimiter.MaxNumber}", "3");
+        var primary = await _cluster.StartLegacyServersAsync(1);
+        var backups = await _cluster.StartServersAsync([2, 3], LongTimeoutArguments);
+        await CallAsync(_cluster.InternalPort(2), "update_id", $"{NumberJumpFilter.MaxNumber}", "3");
         await CallAsync(_cluster.InternalPort(2), "update_id", "999", "3");
         Assert.Equal([1, 2, 3, 4, 5, 6], await _cluster.RunPythonClientsAsync(calls: 2, 2, 2, 3));
-        await WaitForAsync(primary, "1 insert_into_queue(3)");
-        await WaitForAsync(backups[2], "Updated id from 5 to 6 on server 2");
-        await WaitForAsync(backups[3], "Updated id from 5 to 6 on server 3");
+        await WaitForLogMessageAsync(primary, "1 insert_into_queue(3)");
+        await WaitForLogMessageAsync(backups[2], "Updated id from 5 to 6 on server 2");
+        await WaitForLogMessageAsync(backups[3], "Updated id from 5 to 6 on server 3");
     }
 
     [Fact]
-    public async Task An_unknown_key_is_reported_once_and_an_internal_port_suggests_the_client_port()
+    public async Task Unknown_config_key_warns_once_and_internal_port_error_names_the_client_port()
     {
         var config = _cluster.Folder["config.json"];
         File.WriteAllText(config, File.ReadAllText(config).Replace("NO_OF_SERVERS", "NO_OF_SERVER"));
-        var controller = await _cluster.StartAsync(["--processes", .. LongTimeout]);
+        var controller = await _cluster.StartAsync(["--processes", .. LongTimeoutArguments]);
 
         string[] arguments = ["classic", "primary", "client", "127.0.0.1", $"{_cluster.InternalPort(1)}"];
-        var client = await RunningProgram.RunOrdoAsync(_cluster.Folder.Path, arguments);
-        client.SaysOnly(1, "is not a client port", $"use port {_cluster.ClientPort(1)}");
+        var client = await TestProcess.RunOrdoAsync(_cluster.Folder.Path, arguments);
+        client.AssertSingleError(1, "is not a client port", $"use port {_cluster.ClientPort(1)}");
 
         Assert.Equal(0, await controller.StopAsync());
-        Assert.Single(controller.Errors, line => line.Contains("unknown key 'NO_OF_SERVER'", StringComparison.Ordinal));
+        Assert.Single(controller.ErrorLines, line =>
+            line.Contains("unknown key 'NO_OF_SERVER'", StringComparison.Ordinal)
+        );
     }
 
     [Fact]
     public async Task Responses_have_the_published_format()
     {
-        await _cluster.StartAsync(LongTimeout);
+        await _cluster.StartAsync(LongTimeoutArguments);
         var port = _cluster.ClientPort(1);
         Assert.Equal(
             (
@@ -164,16 +176,16 @@ public sealed class PrimaryTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Garbage_silence_and_absurd_values_affect_only_their_own_connection()
+    public async Task Malformed_input_and_idle_connections_do_not_affect_other_clients()
     {
-        var controller = await _cluster.StartAsync(LongTimeout);
-        var deep = string.Concat(Enumerable.Repeat("<a>", 20_000));
-        var silentClients = new List<TcpClient>();
+        var controller = await _cluster.StartAsync(LongTimeoutArguments);
+        var deeplyNestedXml = string.Concat(Enumerable.Repeat("<a>", 20_000));
+        var idleClients = new List<TcpClient>();
         foreach (var port in (int[])[_cluster.ControllerPort, _cluster.ClientPort(1), _cluster.InternalPort(1)])
         {
-            silentClients.AddRange(Enumerable.Range(0, 100).Select(_ => new TcpClient("127.0.0.1", port)));
-            await silentClients[^1].Client.SendAsync("\0\u0001 no HTTP\r\n\r\n"u8.ToArray());
-            foreach (var body in (string[])["", "no XML", "<methodCall>\u0001", "<!DOCTYPE a []><a/>", deep])
+            idleClients.AddRange(Enumerable.Range(0, 100).Select(_ => new TcpClient("127.0.0.1", port)));
+            await idleClients[^1].Client.SendAsync("\0\u0001 no HTTP\r\n\r\n"u8.ToArray());
+            foreach (var body in (string[])["", "no XML", "<methodCall>\u0001", "<!DOCTYPE a []><a/>", deeplyNestedXml])
             {
                 Assert.Contains("faultString", (await SendAsync(port, body)).Body, StringComparison.Ordinal);
             }
@@ -182,7 +194,7 @@ public sealed class PrimaryTests : IAsyncDisposable
             Assert.Equal(HttpStatusCode.Forbidden, (await SendAsync(port, call, "https://example.com")).Status);
         }
 
-        XmlRpcCall[] absurdCalls =
+        XmlRpcCall[] invalidCalls =
         [
             new("update_id", ["999", "2"]),
             new("insert_into_queue", [99]),
@@ -196,7 +208,7 @@ public sealed class PrimaryTests : IAsyncDisposable
             new("ordo.join", [1, 3, 1, 1, 0]),
             new("system.multicall", [new[] { "no call" }]),
         ];
-        foreach (var (method, parameters) in absurdCalls)
+        foreach (var (method, parameters) in invalidCalls)
         {
             await Assert.ThrowsAsync<XmlRpcFaultException>(() =>
                 CallAsync(_cluster.InternalPort(2), method, [.. parameters])
@@ -204,27 +216,29 @@ public sealed class PrimaryTests : IAsyncDisposable
         }
 
         Assert.Equal([1, 2, 3], await _cluster.RunPythonClientsAsync(calls: 1, 1, 2, 3));
-        Assert.Empty(controller.Errors);
-        silentClients.ForEach(client => client.Dispose());
+        Assert.Empty(controller.ErrorLines);
+        idleClients.ForEach(client => client.Dispose());
     }
 
     [Theory]
     [InlineData("primary")]
     [InlineData("multicast")]
-    public async Task A_call_with_the_highest_valid_number_has_no_effect(string protocol)
+    public async Task Call_with_the_highest_valid_number_has_no_effect(string protocol)
     {
-        const long Max = JumpLimiter.MaxNumber;
+        const long Max = NumberJumpFilter.MaxNumber;
         XmlRpcCall[] calls =
             protocol == "primary"
                 ? [new("ordo.prepare", [1, 3, Max]), new("ordo.update_id", [1, 3, 1, Max, 1, 0])]
                 : [new("ordo.join", [1, 3, Max, 1, 0]), new("ordo.join", [1, 3, 1000, Max, 0])];
-        var controller = await _cluster.StartAsync(["--protocol", protocol, .. LongTimeout]);
+        var controller = await _cluster.StartAsync(["--protocol", protocol, .. LongTimeoutArguments]);
         foreach (var (method, parameters) in calls)
         {
             await CallAsync(_cluster.InternalPort(2), method, [.. parameters]);
         }
 
-        await controller.LineAsync(line => line.Contains("Server 2 dropped a message", StringComparison.Ordinal));
+        await controller.WaitForOutputLineAsync(line =>
+            line.Contains("Server 2 dropped a message", StringComparison.Ordinal)
+        );
         Assert.Equal([1, 2, 3], await _cluster.RunPythonClientsAsync(calls: 1, 1, 2, 3));
     }
 
@@ -253,16 +267,16 @@ public sealed class PrimaryTests : IAsyncDisposable
     }
 
     /// <summary>Translates between the default ports on the page and the free ports of this test.</summary>
-    private string ReplacePorts(string line, bool toPage)
+    private string ReplacePorts(string line, bool toDocumented)
     {
-        (int Page, int Test)[] ports =
+        (int DocumentedPort, int TestPort)[] ports =
         [
             (3896, _cluster.ControllerPort),
             .. Enumerable.Range(1, 3).Select(server => (6484 + server, _cluster.ClientPort(server))),
         ];
-        foreach (var (page, test) in ports)
+        foreach (var (documentedPort, testPort) in ports)
         {
-            var (from, to) = toPage ? ($"{test}", $"{page}") : ($"{page}", $"{test}");
+            var (from, to) = toDocumented ? ($"{testPort}", $"{documentedPort}") : ($"{documentedPort}", $"{testPort}");
             if (line.EndsWith(from, StringComparison.Ordinal))
             {
                 return line[..^from.Length] + to;

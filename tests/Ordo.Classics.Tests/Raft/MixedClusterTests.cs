@@ -5,10 +5,10 @@ namespace Ordo.Classics.Tests.Raft;
 public sealed class MixedClusterTests
 {
     /// <summary>The ID of the Python server. Servers 0 and 1 are Ordo servers.</summary>
-    private const int Foreign = 2;
+    private const int LegacyServerId = 2;
 
     [Fact]
-    public async Task A_mixed_cluster_elects_a_leader_after_leaders_of_either_kind_are_killed()
+    public async Task Mixed_cluster_elects_a_leader_after_an_Ordo_or_legacy_leader_is_killed()
     {
         await using var servers = await StartAsync();
 
@@ -17,51 +17,53 @@ public sealed class MixedClusterTests
         await AssertAllFollowAsync(servers, 1 - killed);
 
         // The Python server needs the vote of the remaining Ordo server.
-        await ElectForeignAsync(servers);
-        await AssertAllFollowAsync(servers, Foreign);
+        await ElectLegacyServerAsync(servers);
+        await AssertAllFollowAsync(servers, LegacyServerId);
 
         // No value was set, so the log must be empty. The lab's vote rule then has no log to object to.
-        Assert.DoesNotContain(servers[Foreign].Output, line => line.StartsWith("Stored", StringComparison.Ordinal));
+        Assert.DoesNotContain(servers[LegacyServerId].OutputLines, line =>
+            line.StartsWith("Stored", StringComparison.Ordinal)
+        );
 
         // A Python server has led. It returns empty, and is again the only server that can vote.
-        await servers.KillAsync(Foreign);
-        servers.StartLab7(Foreign);
+        await servers.KillAsync(LegacyServerId);
+        servers.StartLegacyReplicationServer(LegacyServerId);
         await AssertAllFollowAsync(servers, 1 - killed);
     }
 
     [Fact]
-    public async Task Values_are_replicated_in_both_directions_and_outlast_leaders_of_either_kind()
+    public async Task Values_replicate_in_both_directions_and_survive_leader_failures()
     {
         await using var servers = await StartAsync();
-        await SetAsync(servers, through: 0, "first");
-        await AssertAllHaveAsync(servers, "first");
+        await SetAsync(servers, serverId: 0, "first");
+        await AssertReplicatedAsync(servers, "first");
 
         var killed = await KillOrdoLeaderAsync(servers);
         var remaining = 1 - killed;
-        await SetAsync(servers, through: remaining, "second");
-        await AssertAllHaveAsync(servers, "first", "second");
+        await SetAsync(servers, serverId: remaining, "second");
+        await AssertReplicatedAsync(servers, "first", "second");
 
         // The Ordo server forwards this write to the Python leader.
-        await Until.TrueAsync("a write is committed in a term of the Python server", async () =>
+        await Eventually.TrueAsync("a write is committed in a term of the Python server", async () =>
         {
-            await ElectForeignAsync(servers);
-            var before = servers.StateOf(Foreign);
-            return await TrySetAsync(servers, remaining, "third") && servers.StateOf(Foreign) == before;
+            await ElectLegacyServerAsync(servers);
+            var before = servers.GetState(LegacyServerId);
+            return await TrySetAsync(servers, remaining, "third") && servers.GetState(LegacyServerId) == before;
         });
         servers.Start(killed);
-        await AssertAllHaveAsync(servers, "first", "second", "third");
+        await AssertReplicatedAsync(servers, "first", "second", "third");
 
-        await servers.KillAsync(Foreign);
-        await SetAsync(servers, through: killed, "fourth");
-        await AssertAllHaveAsync(servers, "first", "second", "third", "fourth");
+        await servers.KillAsync(LegacyServerId);
+        await SetAsync(servers, serverId: killed, "fourth");
+        await AssertReplicatedAsync(servers, "first", "second", "third", "fourth");
     }
 
     [Fact]
-    public async Task The_foreign_server_stores_a_no_op_with_its_term_and_votes_in_the_next_election()
+    public async Task Legacy_server_stores_a_no_op_with_its_term_and_votes_in_the_next_election()
     {
         // This is far above any term that server 0 can reach alone while the test starts.
         const int OldTerm = 10_000;
-        await using var servers = new RaftServers(3, started: 1);
+        await using var servers = new RaftClusterHarness(3, startedCount: 1);
 
         // The test acts as leader 1, which sends an entry to server 0 and crashes before it commits the entry.
         var entry = new
@@ -76,36 +78,37 @@ public sealed class MixedClusterTests
             id = 1,
             entries = new[] { entry },
         };
-        await Until.TrueAsync("server 0 accepts the entry", async () =>
+        await Eventually.TrueAsync("server 0 accepts the entry", async () =>
             await servers.CallAsync(0, "RaftService/AppendEntries", append)
             == $$"""{"term": {{OldTerm}}, "result": true}"""
         );
 
         // Only server 0 campaigns. It wins with the Python server's vote, and needs a no-op to commit the entry.
-        servers.StartLab7(Foreign);
-        await AssertAllHaveAsync(servers, "first");
-        var (_, term) = await servers.LeaderAsync();
-        await servers[Foreign].LineAsync(line => line.StartsWith("Stored 2", StringComparison.Ordinal));
+        servers.StartLegacyReplicationServer(LegacyServerId);
+        await AssertReplicatedAsync(servers, "first");
+        var (_, term) = await servers.WaitForLeaderAsync();
+        await servers[LegacyServerId]
+            .WaitForOutputLineAsync(line => line.StartsWith("Stored 2", StringComparison.Ordinal));
         Assert.Equal(
             [$"""Stored 1 {OldTerm} ["first", "first value"]""", $"""Stored 2 {term} ["", ""]"""],
-            servers[Foreign].Output.Where(line => line.StartsWith("Stored", StringComparison.Ordinal))
+            servers[LegacyServerId].OutputLines.Where(line => line.StartsWith("Stored", StringComparison.Ordinal))
         );
 
         // Server 1 then needs the vote of the Python server, which compares the term of the no-op with its own copy.
         servers.Start(1);
-        await AssertAllHaveAsync(servers, "first");
+        await AssertReplicatedAsync(servers, "first");
         await servers.KillAsync(0);
         await AssertAllFollowAsync(servers, leader: 1);
-        await SetAsync(servers, through: 1, "second");
-        await AssertAllHaveAsync(servers, "first", "second");
+        await SetAsync(servers, serverId: 1, "second");
+        await AssertReplicatedAsync(servers, "first", "second");
     }
 
-    private static async Task<RaftServers> StartAsync()
+    private static async Task<RaftClusterHarness> StartAsync()
     {
-        var servers = new RaftServers(3, started: 0);
+        var servers = new RaftClusterHarness(3, startedCount: 0);
         try
         {
-            servers.StartLab7(Foreign);
+            servers.StartLegacyReplicationServer(LegacyServerId);
             servers.Start(0);
             servers.Start(1);
             await AssertAllFollowAsync(servers, leader: null);
@@ -118,43 +121,43 @@ public sealed class MixedClusterTests
         }
     }
 
-    private static async Task<int> KillOrdoLeaderAsync(RaftServers servers)
+    private static async Task<int> KillOrdoLeaderAsync(RaftClusterHarness servers)
     {
-        var (leader, _) = await servers.LeaderAsync();
+        var (leader, _) = await servers.WaitForLeaderAsync();
         await servers.KillAsync(leader);
         return leader;
     }
 
     /// <summary>Suspends each Ordo server that wins an election, until the Python server wins one.</summary>
-    private static async Task ElectForeignAsync(RaftServers servers)
+    private static async Task ElectLegacyServerAsync(RaftClusterHarness servers)
     {
-        await servers[Foreign].TypeAsync("campaign");
-        await Until.TrueAsync("the Python server leads", async () =>
+        await servers[LegacyServerId].WriteInputLineAsync("campaign");
+        await Eventually.TrueAsync("the Python server leads", async () =>
         {
-            var (leader, _) = await servers.LeaderAsync();
-            if (leader != Foreign)
+            var (leader, _) = await servers.WaitForLeaderAsync();
+            if (leader != LegacyServerId)
             {
                 await servers.CallAsync(leader, "RaftService/Suspend", new { period = 0.5 });
             }
 
-            return leader == Foreign;
+            return leader == LegacyServerId;
         });
     }
 
     /// <summary>Waits until every running server names the same leader, which it learns from heartbeats.</summary>
     /// <param name="leader">The expected leader, or null for any.</param>
-    private static Task AssertAllFollowAsync(RaftServers servers, int? leader) =>
-        Until.TrueAsync($"all servers follow server {leader}", async () =>
+    private static Task AssertAllFollowAsync(RaftClusterHarness servers, int? leader) =>
+        Eventually.TrueAsync($"all servers follow server {leader}", async () =>
         {
-            if (leader == Foreign)
+            if (leader == LegacyServerId)
             {
                 // On a busy machine, one late heartbeat lets an Ordo server take over again.
-                await ElectForeignAsync(servers);
+                await ElectLegacyServerAsync(servers);
             }
 
-            var (current, _) = await servers.LeaderAsync();
-            var expected = $$"""{"id": {{current}}, "address": "{{servers.AddressOf(current)}}"}""";
-            foreach (var id in servers.Running)
+            var (current, _) = await servers.WaitForLeaderAsync();
+            var expected = $$"""{"id": {{current}}, "address": "{{servers.GetAddress(current)}}"}""";
+            foreach (var id in servers.RunningIds)
             {
                 if (await servers.CallAsync(id, "ClientService/GetLeader") != expected)
                 {
@@ -165,20 +168,20 @@ public sealed class MixedClusterTests
             return current == (leader ?? current);
         });
 
-    private static Task SetAsync(RaftServers servers, int through, string key) =>
-        Until.TrueAsync($"'{key}' is committed", () => TrySetAsync(servers, through, key));
+    private static Task SetAsync(RaftClusterHarness servers, int serverId, string key) =>
+        Eventually.TrueAsync($"'{key}' is committed", () => TrySetAsync(servers, serverId, key));
 
-    private static async Task<bool> TrySetAsync(RaftServers servers, int through, string key) =>
-        await servers.CallAsync(through, "ClientService/SetVal", new { key, value = $"{key} value" })
+    private static async Task<bool> TrySetAsync(RaftClusterHarness servers, int serverId, string key) =>
+        await servers.CallAsync(serverId, "ClientService/SetVal", new { key, value = $"{key} value" })
         == """{"success": true}""";
 
-    private static async Task AssertAllHaveAsync(RaftServers servers, params string[] keys)
+    private static async Task AssertReplicatedAsync(RaftClusterHarness servers, params string[] keys)
     {
-        foreach (var id in servers.Running)
+        foreach (var id in servers.RunningIds)
         {
             foreach (var key in keys)
             {
-                await Until.TrueAsync($"server {id} has '{key}'", async () =>
+                await Eventually.TrueAsync($"server {id} has '{key}'", async () =>
                     await servers.CallAsync(id, "ClientService/GetVal", new { key })
                     == $$"""{"success": true, "value": "{{key}} value"}"""
                 );

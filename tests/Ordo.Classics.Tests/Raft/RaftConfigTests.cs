@@ -8,12 +8,12 @@ namespace Ordo.Classics.Tests.Raft;
 public sealed class RaftConfigTests
 {
     [Fact]
-    public void The_published_file_is_read()
+    public void Parses_the_published_file_format()
     {
         var config = RaftConfig.Parse(["0 127.0.0.1 50000", "", "7\tlocalhost  50001"], "config.conf");
         Assert.Equal(["0 127.0.0.1:50000", "7 localhost:50001"], config.Members.Select(member => $"{config[member]}"));
-        Assert.Equal(new MemberId(2), config.MemberOf(7));
-        Assert.Equal(MemberId.None, config.MemberOf(1));
+        Assert.Equal(new MemberId(2), config.FindMemberId(7));
+        Assert.Equal(MemberId.None, config.FindMemberId(1));
     }
 
     [Theory]
@@ -31,7 +31,7 @@ public sealed class RaftConfigTests
         "config.conf: '0 127.0.0.1 0' is no server; a line is 'ID ADDRESS PORT', for example '0 127.0.0.1 50000'.",
         "0 127.0.0.1 0"
     )]
-    public void What_is_wrong_is_one_line(string message, params string[] lines)
+    public void Invalid_file_is_reported_in_one_line(string message, params string[] lines)
     {
         Assert.Equal(message, Assert.Throws<CommandException>(() => RaftConfig.Parse(lines, "config.conf")).Message);
     }

@@ -7,131 +7,139 @@ namespace Ordo.Classics.Tests.Raft;
 public sealed class RaftTests
 {
     [Fact]
-    public async Task A_leader_is_elected_and_each_server_tells_its_way_in_the_published_lines()
+    public async Task Servers_elect_a_leader_and_print_the_published_lines()
     {
-        await using var servers = new RaftServers(3);
-        var (leader, term) = await servers.LeaderAsync();
+        await using var servers = new RaftClusterHarness(3);
+        var (leader, term) = await servers.WaitForLeaderAsync();
         Assert.Equal(
-            [$"The server starts at {servers.AddressOf(leader)}", "I am a follower. Term: 0"],
-            servers[leader].Output.Take(2)
+            [$"The server starts at {servers.GetAddress(leader)}", "I am a follower. Term: 0"],
+            servers[leader].OutputLines.Take(2)
         );
         Assert.Contains(
             $"The leader is dead\nI am a candidate. Term: {term}\nVoted for node {leader}\nVotes received\nI am a leader. Term: {term}",
-            servers.LinesOf(leader),
+            servers.GetOutput(leader),
             StringComparison.Ordinal
         );
 
         bool HasVoted(int id) =>
             servers
-                .LinesOf(id)
+                .GetOutput(id)
                 .Contains($"Voted for node {leader}\nI am a follower. Term: {term}", StringComparison.Ordinal);
-        await Until.TrueAsync("a server has printed its vote", () => servers.Running.Any(HasVoted));
-        var voter = servers.Running.First(HasVoted);
+        await Eventually.TrueAsync("a server has printed its vote", () => servers.RunningIds.Any(HasVoted));
+        var voter = servers.RunningIds.First(HasVoted);
         Assert.Equal(0, await servers[voter].InterruptAsync());
-        Assert.Empty(servers[voter].Errors);
+        Assert.Empty(servers[voter].ErrorLines);
     }
 
     [Fact]
-    public async Task The_published_session_goes_as_published()
+    public async Task Published_client_session_produces_the_published_output()
     {
-        await using var servers = new RaftServers(3);
-        await servers.KillAsync(((await servers.LeaderAsync()).Id + 1) % 3); // C
-        await using var client = RunningProgram.Ordo(servers.Folder, "classic", "raft", "client");
-        await client.NextAsync(line => line == "The client starts");
+        await using var servers = new RaftClusterHarness(3);
+        await servers.KillAsync(((await servers.WaitForLeaderAsync()).Id + 1) % 3); // C
+        await using var client = TestProcess.StartOrdo(servers.Folder, "classic", "raft", "client");
+        await client.WaitForNextOutputLineAsync(line => line == "The client starts");
 
         // With two servers and the published timeout of 150 to 300 ms, one late heartbeat causes an election. Each step
         // that needs a stable leader is therefore repeated until no election has interrupted it.
-        var (a, b) = (0, 0);
-        await Until.TrueAsync("the follower names the leader", async () =>
+        var (serverA, serverB) = (0, 0);
+        await Eventually.TrueAsync("the follower names the leader", async () =>
         {
-            (a, b) = await ConnectToFollowerAsync(servers, client);
-            return await AskAsync(client, "getleader") == $"{a} {servers.AddressOf(a)}";
+            (serverA, serverB) = await ConnectToFollowerAsync(servers, client);
+            return await SendCommandAsync(client, "getleader") == $"{serverA} {servers.GetAddress(serverA)}";
         });
-        Assert.Equal("None", await AskAsync(client, "getval key1"));
-        await Until.TrueAsync("B has the value", async () =>
+        Assert.Equal("None", await SendCommandAsync(client, "getval key1"));
+        await Eventually.TrueAsync("B has the value", async () =>
         {
-            await client.TypeAsync("setval key1 100"); // This prints nothing if it succeeds, and "False" otherwise.
-            var line = await AskAsync(client, "getval key1");
-            var value = line == "False" ? await ReadAsync(client) : line;
+            await client.WriteInputLineAsync("setval key1 100"); // This prints nothing if it succeeds, and "False" otherwise.
+            var line = await SendCommandAsync(client, "getval key1");
+            var value = line == "False" ? await ReadResponseAsync(client) : line;
             return value == "100";
         });
 
-        await Until.TrueAsync("A is the leader, has the value, and is alone", async () =>
+        await Eventually.TrueAsync("A is the leader, has the value, and is alone", async () =>
         {
-            (a, b) = await ConnectToFollowerAsync(servers, client);
-            await servers.KillAsync(b);
-            await ConnectAsync(servers, client, a);
+            (serverA, serverB) = await ConnectToFollowerAsync(servers, client);
+            await servers.KillAsync(serverB);
+            await ConnectAsync(servers, client, serverA);
             if (
-                await AskAsync(client, "getleader") == $"{a} {servers.AddressOf(a)}"
-                && await AskAsync(client, "getval key1") == "100"
+                await SendCommandAsync(client, "getleader") == $"{serverA} {servers.GetAddress(serverA)}"
+                && await SendCommandAsync(client, "getval key1") == "100"
             )
             {
                 return true;
             }
 
-            servers.Start(b);
+            servers.Start(serverB);
             return false;
         });
-        Assert.Equal("False", await AskAsync(client, "setval key1 200"));
-        Assert.Equal("100", await AskAsync(client, "getval key1"));
-        Assert.Equal("False", await AskAsync(client, "setval key2 300"));
-        Assert.Equal("None", await AskAsync(client, "getval key2"));
+        Assert.Equal("False", await SendCommandAsync(client, "setval key1 200"));
+        Assert.Equal("100", await SendCommandAsync(client, "getval key1"));
+        Assert.Equal("False", await SendCommandAsync(client, "setval key2 300"));
+        Assert.Equal("None", await SendCommandAsync(client, "getval key2"));
 
-        servers.Start(b);
-        foreach (var id in (int[])[a, b])
+        servers.Start(serverB);
+        foreach (var id in (int[])[serverA, serverB])
         {
             await ConnectAsync(servers, client, id);
-            await Until.TrueAsync("what was not committed is", async () =>
-                await AskAsync(client, "getval key1") == "200" && await AskAsync(client, "getval key2") == "300"
+            await Eventually.TrueAsync("what was not committed is", async () =>
+                await SendCommandAsync(client, "getval key1") == "200"
+                && await SendCommandAsync(client, "getval key2") == "300"
             );
         }
 
-        Assert.Equal("The client ends", await AskAsync(client, "quit"));
+        Assert.Equal("The client ends", await SendCommandAsync(client, "quit"));
     }
 
     [Fact]
     [Tier(TestTier.Default)]
-    public async Task A_killed_leader_is_replaced()
+    public async Task Killed_leader_is_replaced()
     {
-        await using var servers = new RaftServers(3);
-        var (first, term) = await servers.LeaderAsync();
-        await servers.KillAsync(first);
-        Assert.True((await servers.LeaderAsync()).Term > term);
+        await using var servers = new RaftClusterHarness(3);
+        var (firstLeader, term) = await servers.WaitForLeaderAsync();
+        await servers.KillAsync(firstLeader);
+        Assert.True((await servers.WaitForLeaderAsync()).Term > term);
     }
 
     [Fact]
-    public async Task A_suspended_leader_is_replaced_and_follows_afterwards()
+    public async Task Suspended_leader_is_replaced_and_rejoins_as_a_follower()
     {
-        await using var servers = new RaftServers(3);
-        var (first, term) = await servers.LeaderAsync();
-        Assert.Equal("{}", await servers.CallAsync(first, "RaftService/Suspend", new { period = 10 }));
+        await using var servers = new RaftClusterHarness(3);
+        var (firstLeader, term) = await servers.WaitForLeaderAsync();
+        Assert.Equal("{}", await servers.CallAsync(firstLeader, "RaftService/Suspend", new { period = 10 }));
         Assert.Equal(
             """{"error": "UNAVAILABLE", "text": "The server is currently suspended. Try again later."}""",
-            await servers.CallAsync(first, "RaftService/GetLeader")
+            await servers.CallAsync(firstLeader, "RaftService/GetLeader")
         );
-        await servers[first].LineAsync(line => line == "Sleeping for 10 seconds");
-        Assert.Equal(["Command from client: suspend 10", "Sleeping for 10 seconds"], servers[first].Output.TakeLast(2));
+        await servers[firstLeader].WaitForOutputLineAsync(line => line == "Sleeping for 10 seconds");
+        Assert.Equal(
+            ["Command from client: suspend 10", "Sleeping for 10 seconds"],
+            servers[firstLeader].OutputLines.TakeLast(2)
+        );
 
-        await Until.TrueAsync("another one leads", () =>
-            servers.Running.Any(id => id != first && servers.StateOf(id) is ("leader", var later) && later > term)
+        await Eventually.TrueAsync("another one leads", () =>
+            servers.RunningIds.Any(id =>
+                id != firstLeader && servers.GetState(id) is ("leader", var laterTerm) && laterTerm > term
+            )
         );
-        await servers.LeaderAsync(); // Of all three, in one term.
+        await servers.WaitForLeaderAsync(); // Of all three, in one term.
     }
 
     [Fact]
-    public async Task A_minority_never_elects()
+    public async Task Minority_never_elects_a_leader()
     {
-        await using var servers = new RaftServers(3, started: 1);
-        await servers[0].LineAsync(line => line == "I am a candidate. Term: 5");
-        Assert.DoesNotContain(servers[0].Output, line => line.StartsWith("I am a leader", StringComparison.Ordinal));
+        await using var servers = new RaftClusterHarness(3, startedCount: 1);
+        await servers[0].WaitForOutputLineAsync(line => line == "I am a candidate. Term: 5");
+        Assert.DoesNotContain(servers[0].OutputLines, line =>
+            line.StartsWith("I am a leader", StringComparison.Ordinal)
+        );
         Assert.Equal("""{"id": -1, "address": ""}""", await servers.CallAsync(0, "RaftService/GetLeader"));
         Assert.Equal(
             """{"success": false}""",
             await servers.CallAsync(0, "RaftService/SetVal", new { key = "a", value = "b" })
         );
-        await servers[0].LineAsync(line => line == "None");
-        Assert.Contains("Command from client: getleader\nNone", servers.LinesOf(0), StringComparison.Ordinal);
-        string[] aRound =
+        await servers[0].WaitForOutputLineAsync(line => line == "None");
+        Assert.Contains("Command from client: getleader\nNone", servers.GetOutput(0), StringComparison.Ordinal);
+        string[] electionRoundLines =
         [
             "Votes received",
             "I am a follower. Term: 1",
@@ -140,21 +148,24 @@ public sealed class RaftTests
             "Voted for node 0",
             "Votes received",
         ];
-        Assert.Equal(aRound, servers[0].Output.SkipWhile(line => line != aRound[0]).Take(aRound.Length));
+        Assert.Equal(
+            electionRoundLines,
+            servers[0].OutputLines.SkipWhile(line => line != electionRoundLines[0]).Take(electionRoundLines.Length)
+        );
     }
 
     [Fact]
-    public async Task Clients_of_both_classmates_are_served()
+    public async Task Serves_clients_of_both_legacy_gRPC_APIs()
     {
-        await using var servers = new RaftServers(1);
-        await servers[0].LineAsync(line => line == "I am a leader. Term: 1");
+        await using var servers = new RaftClusterHarness(1);
+        await servers[0].WaitForOutputLineAsync(line => line == "I am a leader. Term: 1");
         Assert.Equal("""{"term": 1, "id": 0}""", await servers.CallAsync(0, "ClientService/Connect"));
         Assert.Equal(
-            $$"""{"id": 0, "address": "{{servers.AddressOf(0)}}"}""",
+            $$"""{"id": 0, "address": "{{servers.GetAddress(0)}}"}""",
             await servers.CallAsync(0, "ClientService/GetLeader")
         );
         Assert.Equal(
-            $$$"""{"leader": {"leader_id": 0, "leader_address": "{{{servers.AddressOf(0)}}}"}}""",
+            $$$"""{"leader": {"leader_id": 0, "leader_address": "{{{servers.GetAddress(0)}}}"}}""",
             await servers.CallAsync(0, "Raft/get_leader")
         );
 
@@ -180,33 +191,33 @@ public sealed class RaftTests
         );
 
         Assert.Equal("{}", await servers.CallAsync(0, "Raft/suspend", new { period = 0.25 }));
-        await Until.TrueAsync("it goes on", async () =>
+        await Eventually.TrueAsync("it goes on", async () =>
             await servers.CallAsync(0, "ClientService/Suspend", new { value = 0 }) == "{}"
         );
-        await servers[0].LineAsync(line => line == "Sleeping for 0 seconds");
+        await servers[0].WaitForOutputLineAsync(line => line == "Sleeping for 0 seconds");
         Assert.Equal(
             ["Sleeping for 0.25 seconds", "Command from client: suspend 0", "Sleeping for 0 seconds"],
-            servers[0].Output.TakeLast(3)
+            servers[0].OutputLines.TakeLast(3)
         );
     }
 
     [Fact]
-    public async Task A_server_of_others_votes_for_ours_follows_and_leads()
+    public async Task Server_receives_and_grants_votes_with_legacy_peers()
     {
-        await using var servers = new RaftServers(3, started: 1);
-        await using var other = await servers.StartForeignAsync(1);
-        await other.LineAsync(line => line == "follows 0");
-        Assert.Contains("voted for 0", other.Output);
+        await using var servers = new RaftClusterHarness(3, startedCount: 1);
+        await using var legacyServer = await servers.StartLegacyElectionServerAsync(1);
+        await legacyServer.WaitForOutputLineAsync(line => line == "follows 0");
+        Assert.Contains("voted for 0", legacyServer.OutputLines);
         Assert.Equal(
-            $$"""{"id": 0, "address": "{{servers.AddressOf(0)}}"}""",
+            $$"""{"id": 0, "address": "{{servers.GetAddress(0)}}"}""",
             await servers.CallAsync(0, "RaftService/GetLeader")
         );
 
         // If the server's election timeout expires between the two calls, it rejects the second. Try a later term then.
         var term = 0;
-        await Until.TrueAsync("the server votes for server 2 and follows it", async () =>
+        await Eventually.TrueAsync("the server votes for server 2 and follows it", async () =>
         {
-            term = Math.Max(term, servers.StateOf(0).Term) + 100;
+            term = Math.Max(term, servers.GetState(0).Term) + 100;
             var accepted = $$"""{"term": {{term}}, "result": true}""";
             var vote = await servers.CallAsync(
                 0,
@@ -231,16 +242,16 @@ public sealed class RaftTests
                     }
                 ) == accepted;
         });
-        await Until.TrueAsync("the server has printed its vote", () =>
-            servers.LinesOf(0).Contains($"Voted for node 2\nI am a follower. Term: {term}", StringComparison.Ordinal)
+        await Eventually.TrueAsync("the server has printed its vote", () =>
+            servers.GetOutput(0).Contains($"Voted for node 2\nI am a follower. Term: {term}", StringComparison.Ordinal)
         );
     }
 
     [Fact]
-    public async Task A_second_leader_of_a_term_is_refused_and_disturbs_nobody()
+    public async Task Second_leader_in_a_term_is_rejected_without_errors()
     {
-        await using var servers = new RaftServers(3, started: 1);
-        await servers[0].LineAsync(line => line.StartsWith("I am a follower", StringComparison.Ordinal));
+        await using var servers = new RaftClusterHarness(3, startedCount: 1);
+        await servers[0].WaitForOutputLineAsync(line => line.StartsWith("I am a follower", StringComparison.Ordinal));
         Assert.Equal(
             """{"term": 1000, "result": true}""",
             await servers.CallAsync(0, "RaftService/AppendEntries", new { term = 1000, id = 1 })
@@ -250,24 +261,24 @@ public sealed class RaftTests
             await servers.CallAsync(0, "RaftService/AppendEntries", new { term = 1000, id = 2 }),
             StringComparison.Ordinal
         );
-        Assert.Empty(servers[0].Errors);
+        Assert.Empty(servers[0].ErrorLines);
     }
 
     [Fact]
     public async Task Five_servers_keep_every_committed_value_while_some_are_suspended()
     {
-        const int Writes = 60;
+        const int WriteCount = 60;
         var random = new Random(TestSeed.Get());
-        await using var servers = new RaftServers(5);
-        await servers.LeaderAsync();
-        for (var write = 0; write < Writes; write++)
+        await using var servers = new RaftClusterHarness(5);
+        await servers.WaitForLeaderAsync();
+        for (var write = 0; write < WriteCount; write++)
         {
             if (random.Next(4) == 0)
             {
                 await servers.CallAsync(random.Next(5), "RaftService/Suspend", new { period = random.NextSingle() });
             }
 
-            await Until.TrueAsync($"{write} is committed", async () =>
+            await Eventually.TrueAsync($"{write} is committed", async () =>
                 await servers.CallAsync(
                     random.Next(5),
                     "RaftService/SetVal",
@@ -276,11 +287,11 @@ public sealed class RaftTests
             );
         }
 
-        for (var write = 0; write < Writes; write++)
+        for (var write = 0; write < WriteCount; write++)
         {
-            foreach (var id in servers.Running)
+            foreach (var id in servers.RunningIds)
             {
-                await Until.TrueAsync($"{id} has {write}", async () =>
+                await Eventually.TrueAsync($"{id} has {write}", async () =>
                     await servers.CallAsync(id, "RaftService/GetVal", new { key = $"{write}" })
                     == $$"""{"success": true, "value": "{{write}}"}"""
                 );
@@ -292,62 +303,62 @@ public sealed class RaftTests
     [InlineData(1, "config.conf has no server 7", "7")]
     [InlineData(1, "missing.conf", "0", "--config", "missing.conf")]
     [InlineData(2, "'first'", "first")]
-    public async Task A_wrong_call_is_one_line_that_says_what_is_wrong(
+    public async Task Invalid_arguments_are_reported_in_one_line(
         int exitCode,
-        string words,
+        string expectedError,
         params string[] arguments
     )
     {
-        await using var servers = new RaftServers(1, started: 0);
-        (await RunningProgram.RunOrdoAsync(servers.Folder, ["classic", "raft", .. arguments])).SaysOnly(
+        await using var servers = new RaftClusterHarness(1, startedCount: 0);
+        (await TestProcess.RunOrdoAsync(servers.Folder, ["classic", "raft", .. arguments])).AssertSingleError(
             exitCode,
-            words
+            expectedError
         );
     }
 
     [Fact]
-    public async Task The_client_outlives_wrong_lines_and_servers_that_are_not_there()
+    public async Task Client_continues_after_invalid_commands_and_unreachable_servers()
     {
-        await using var servers = new RaftServers(1, started: 0);
-        var client = await RunningProgram.RunAsync(
+        await using var servers = new RaftClusterHarness(1, startedCount: 0);
+        var client = await TestProcess.RunAsync(
             servers.Folder,
-            Repository.Ordo,
+            Repository.OrdoExecutable,
             ["classic", "raft", "client"],
-            input: $"getleader\n\nconnect here\nconnect {servers.AddressOf(0)}\ngetval a\nput\nquit\ngetleader\n"
+            input: $"getleader\n\nconnect here\nconnect {servers.GetAddress(0)}\ngetval a\nput\nquit\ngetleader\n"
         );
         string[] expected =
         [
             "The client starts",
             "> Specify the target address: connect <address> <port>",
             "> > Specify the target address: connect <address> <port>",
-            $"> > The server {servers.AddressOf(0)} is unavailable",
+            $"> > The server {servers.GetAddress(0)} is unavailable",
             "> Commands: connect <address> <port>, getleader, suspend <seconds>, setval <key> <value>, getval <key>, quit.",
             "> The client ends",
         ];
-        Assert.Equal(expected, client.Succeeded());
+        Assert.Equal(expected, client.AssertSuccess());
     }
 
     private static async Task<(int Leader, int Follower)> ConnectToFollowerAsync(
-        RaftServers servers,
-        RunningProgram client
+        RaftClusterHarness servers,
+        TestProcess client
     )
     {
-        var (leader, _) = await servers.LeaderAsync();
-        var follower = servers.Running.Single(id => id != leader);
+        var (leader, _) = await servers.WaitForLeaderAsync();
+        var follower = servers.RunningIds.Single(id => id != leader);
         await ConnectAsync(servers, client, follower);
         return (leader, follower);
     }
 
-    private static Task ConnectAsync(RaftServers servers, RunningProgram client, int id) =>
-        client.TypeAsync($"connect {servers.AddressOf(id).Replace(':', ' ')}");
+    private static Task ConnectAsync(RaftClusterHarness servers, TestProcess client, int id) =>
+        client.WriteInputLineAsync($"connect {servers.GetAddress(id).Replace(':', ' ')}");
 
     /// <summary>Types a line into our client, and gives what it prints behind its prompts.</summary>
-    private static async Task<string> AskAsync(RunningProgram client, string line)
+    private static async Task<string> SendCommandAsync(TestProcess client, string line)
     {
-        await client.TypeAsync(line);
-        return await ReadAsync(client);
+        await client.WriteInputLineAsync(line);
+        return await ReadResponseAsync(client);
     }
 
-    private static async Task<string> ReadAsync(RunningProgram client) =>
-        (await client.NextAsync(_ => true)).TrimStart('>', ' ');
+    private static async Task<string> ReadResponseAsync(TestProcess client) =>
+        (await client.WaitForNextOutputLineAsync(_ => true)).TrimStart('>', ' ');
 }

@@ -9,7 +9,7 @@ public sealed class SequencerConfigTests
     [Theory]
     [InlineData("HOST = \"127.0.0.1\"", "sequencer_port = 6000", "start_port = 7000 # servers", "process_count=48")]
     [InlineData("HOST = 'localhost'", "GENERATOR_PORT = 6000", "START_SERVER_PORT = 7000", "SERVER_CNT = 48")]
-    public void The_published_files_are_read(params string[] lines)
+    public void Parses_the_published_files(params string[] lines)
     {
         Assert.Equal(SequencerConfig.Default, SequencerConfig.Parse(lines, "config.py"));
     }
@@ -24,13 +24,13 @@ public sealed class SequencerConfigTests
         "4 servers need the ports from 7000 to 7003. "
             + "The range must not exceed 65535 or include the sequencer's port 7003."
     )]
-    public void An_invalid_file_is_reported_in_one_line(string port, string start, string? servers, string message)
+    public void Invalid_file_is_reported_in_one_line(string port, string startPort, string? servers, string message)
     {
         string[] lines =
         [
             "HOST = 'localhost'",
             $"sequencer_port = {port}",
-            $"start_port = {start}",
+            $"start_port = {startPort}",
             servers is null ? "" : $"process_count = {servers}",
         ];
         Assert.Equal(message, Assert.Throws<CommandException>(() => SequencerConfig.Parse(lines, "config.py")).Message);

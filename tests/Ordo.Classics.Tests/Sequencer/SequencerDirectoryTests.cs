@@ -15,7 +15,7 @@ public sealed class SequencerDirectoryTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public void With_external_servers_only_the_first_start_needs_the_last_ID()
+    public void Only_the_first_start_with_external_servers_requires_continue_after()
     {
         AssertRejected("has no counter", () => Start(hasExternalServers: true));
         Assert.Equal(0, Start(hasExternalServers: true, continueAfter: 0));
@@ -23,7 +23,7 @@ public sealed class SequencerDirectoryTests : IDisposable
     }
 
     [Fact]
-    public void The_given_ID_raises_the_counter_but_never_lowers_it()
+    public void Continue_after_raises_the_counter_but_never_lowers_it()
     {
         Assert.Equal(5, Start(hasExternalServers: true, continueAfter: 5));
         Assert.Equal(9, Start(hasExternalServers: true, continueAfter: 9));
@@ -31,18 +31,18 @@ public sealed class SequencerDirectoryTests : IDisposable
     }
 
     [Fact]
-    public void A_given_ID_that_is_too_low_is_raised_to_the_position_of_the_own_servers()
+    public void Too_low_continue_after_is_raised_to_the_position_of_local_servers()
     {
-        Deliver(7);
+        StoreDeliveredId(7);
         AssertRejected("has delivered ID 7", () => Start(hasExternalServers: false));
         Assert.Equal(7, Start(hasExternalServers: false, continueAfter: 3));
     }
 
     [Fact]
-    public void A_stray_ID_before_the_first_request_is_not_mistaken_for_a_lost_counter()
+    public void Stray_ID_before_the_first_request_is_not_mistaken_for_a_lost_counter()
     {
         Start(hasExternalServers: false);
-        Deliver(1);
+        StoreDeliveredId(1);
         Assert.Equal(1, Start(hasExternalServers: false));
     }
 
@@ -56,10 +56,10 @@ public sealed class SequencerDirectoryTests : IDisposable
             .OpenSequencer([Port], window: 1, hasExternalServers, continueAfter, out _)
             .Dispose();
         using var journal = Journal.Open(_folder["sequencer"], out var records);
-        return SequencerRecord.Read(records).LastIssued;
+        return SequencerRecord.Read(records).LastIssuedId;
     }
 
-    private void Deliver(long id)
+    private void StoreDeliveredId(long id)
     {
         using var journal = new DataDirectory(_folder.Path).OpenServer(Port, out _);
         journal.Write([new ServerRecord(id).ToBytes()], replacesRecords: true);

@@ -7,25 +7,29 @@ namespace Ordo.Classics.Tests.Sequencer;
 /// <summary>Runs the sequencer in the simulator, and shows that each checker catches an injected bug.</summary>
 public sealed class SequencerSimulationTests
 {
-    private const int MaxSeedsToCatchBug = 50;
+    private const int MaxSeedsToFindBug = 50;
 
     [Fact]
-    public void The_invariants_hold_through_crashes_lost_disks_reordering_and_partitions()
+    public void Invariants_hold_through_crashes_lost_disks_reordering_and_partitions()
     {
-        Assert.All(TestSeed.Range(fixedCount: 100), seed => SequencerScenario.Run(seed, trace: null));
+        Assert.All(TestSeed.GetSeeds(fixedCount: 100), seed => SequencerScenario.Run(seed, trace: null));
     }
 
     [Fact]
-    public void A_sequencer_that_does_not_persist_its_counter_is_caught() =>
-        AssertCaught(SequencerScenario.UniqueIds, inSequencer: true, node => new(node) { DropsRecords = true });
+    public void Detects_a_sequencer_that_does_not_persist_its_counter() =>
+        AssertCaught(SequencerScenario.UniqueIdsInvariant, inSequencer: true, node =>
+            new(node) { DropsRecords = true }
+        );
 
     [Fact]
-    public void A_server_that_does_not_persist_its_position_is_caught() =>
-        AssertCaught(SequencerScenario.Durability, inSequencer: false, node => new(node) { DropsRecords = true });
+    public void Detects_a_server_that_does_not_persist_its_position() =>
+        AssertCaught(SequencerScenario.DurabilityInvariant, inSequencer: false, node =>
+            new(node) { DropsRecords = true }
+        );
 
     [Fact]
-    public void A_server_that_does_not_hold_IDs_back_is_caught() =>
-        AssertCaught(SequencerScenario.DeliveryOrder, inSequencer: false, node =>
+    public void Detects_a_server_that_does_not_hold_back_early_IDs() =>
+        AssertCaught(SequencerScenario.DeliveryOrderInvariant, inSequencer: false, node =>
             new(node)
             {
                 AfterReceive = (from, message, effects) =>
@@ -34,19 +38,24 @@ public sealed class SequencerSimulationTests
         );
 
     [Fact]
-    public void A_sequencer_that_never_resends_is_caught() =>
-        AssertCaught(SequencerScenario.Progress, inSequencer: true, node => new(node) { IgnoresTimeouts = true });
+    public void Detects_a_sequencer_that_never_resends() =>
+        AssertCaught(SequencerScenario.ProgressInvariant, inSequencer: true, node =>
+            new(node) { IgnoresTimeouts = true }
+        );
 
     [Fact]
-    public void A_sequencer_that_responds_before_the_servers_deliver_is_caught() =>
-        AssertCaught(SequencerScenario.DeliveryBeforeResponse, inSequencer: true, node => new(node)
+    public void Detects_a_sequencer_that_responds_before_the_servers_deliver() =>
+        AssertCaught(SequencerScenario.DeliveryBeforeResponseInvariant, inSequencer: true, node => new(node)
             {
                 Rewrite = (message, _) => message.Kind == SequencerMessageKind.Response ? [] : [message],
                 AfterReceive = (from, message, effects) =>
                 {
                     if (message.Kind == SequencerMessageKind.Request)
                     {
-                        effects.Send(from, SequencerMessage.Response(SequencerRecord.Read(effects.Records).LastIssued));
+                        effects.Send(
+                            from,
+                            SequencerMessage.Response(SequencerRecord.Read(effects.Records).LastIssuedId)
+                        );
                     }
                 },
             });
@@ -54,15 +63,15 @@ public sealed class SequencerSimulationTests
     private static void AssertCaught(
         string invariant,
         bool inSequencer,
-        Func<INode<SequencerMessage>, BuggyNode<SequencerMessage>> inject
+        Func<INode<SequencerMessage>, BuggyNode<SequencerMessage>> injectBug
     )
     {
         var violation = Assert.Throws<InvariantViolationException>(() =>
         {
-            for (var seed = 1UL; seed <= MaxSeedsToCatchBug; seed++)
+            for (var seed = 1UL; seed <= MaxSeedsToFindBug; seed++)
             {
                 SequencerScenario.Run(seed, trace: null, (number, node) =>
-                    (number == SequencerScenario.Sequencer) == inSequencer ? inject(node) : node
+                    (number == SequencerScenario.SequencerNodeNumber) == inSequencer ? injectBug(node) : node
                 );
             }
         });

@@ -8,119 +8,140 @@ namespace Ordo.Cli.Tests.Api;
 /// <summary>Which requests go to another server, and which are never sent twice (PROMISES 15).</summary>
 public sealed class ApiClientTests
 {
-    private static readonly string NotDone = ScriptedServer.Answer(503, """{"detail":"No leader."}""");
-    private static readonly string Unknown = ScriptedServer.Answer(504, """{"detail":"Nobody knows."}""");
-    private static readonly string Done = ScriptedServer.Answer(200, """{"first":7}""");
+    private static readonly string UnavailableResponse = FakeHttpServer.CreateResponse(
+        503,
+        """{"detail":"No leader."}"""
+    );
+    private static readonly string OutcomeUnknownResponse = FakeHttpServer.CreateResponse(
+        504,
+        """{"detail":"Nobody knows."}"""
+    );
+    private static readonly string SuccessResponse = FakeHttpServer.CreateResponse(200, """{"first":7}""");
 
     /// <summary>Who has a reason does not ask again, and one round is enough to see that all refuse.</summary>
-    private static readonly ApiLimits Brief = new(
+    private static readonly ApiTimeouts NoRetryTimeouts = new(
         TimeSpan.FromMinutes(1),
         TimeSpan.Zero,
         TimeSpan.FromMinutes(1),
         TimeSpan.Zero
     );
 
-    private static readonly ApiRequest Keyed = new("POST", "/v1/sequences/a/next?count=1") { Key = "k-1" };
-    private static readonly ApiRequest Removal = new("DELETE", "/v1/sequences/a");
+    private static readonly ApiRequest RequestWithIdempotencyKey = new("POST", "/v1/sequences/a/next?count=1")
+    {
+        IdempotencyKey = "k-1",
+    };
+    private static readonly ApiRequest DeleteRequest = new("DELETE", "/v1/sequences/a");
 
     [Fact]
-    public void What_was_not_done_is_asked_of_the_next_server()
+    public void Retries_on_the_next_server_when_one_is_unavailable()
     {
-        using var one = new ScriptedServer(NotDone);
-        using var two = new ScriptedServer(Done);
-        Assert.Equal(7, new ApiClient([one.Server, two.Server]).Send(Removal).GetProperty("first").GetInt32());
-        Assert.Equal(Assert.Single(one.Requests).Split("Host:")[0], Assert.Single(two.Requests).Split("Host:")[0]);
-    }
-
-    [Fact]
-    public void A_server_that_refuses_the_connection_is_passed_over()
-    {
-        using var gone = new ScriptedServer();
-        Assert.Empty(gone.Requests);
-        using var two = new ScriptedServer(Done);
-        Assert.Equal(7, new ApiClient([gone.Server, two.Server]).Send(Removal).GetProperty("first").GetInt32());
-    }
-
-    [Fact]
-    public void The_server_that_answered_last_is_asked_first()
-    {
-        using var one = new ScriptedServer(NotDone, Done);
-        using var two = new ScriptedServer(Done, Done);
-        var client = new ApiClient([one.Server, two.Server]);
-        client.Send(Removal);
-        client.Send(Removal);
-        Assert.Equal(2, two.Requests.Count);
-        Assert.Equal(7, client.Send(Removal).GetProperty("first").GetInt32()); // It has gone, and the other one comes next.
-        Assert.Equal(2, one.Requests.Count);
-    }
-
-    [Fact]
-    public void With_a_key_an_unknown_outcome_is_asked_again_with_the_same_key()
-    {
-        using var one = new ScriptedServer(Unknown);
-        using var two = new ScriptedServer(ScriptedServer.Breaks);
-        using var three = new ScriptedServer(Done);
+        using var first = new FakeHttpServer(UnavailableResponse);
+        using var second = new FakeHttpServer(SuccessResponse);
         Assert.Equal(
             7,
-            new ApiClient([one.Server, two.Server, three.Server]).Send(Keyed).GetProperty("first").GetInt32()
+            new ApiClient([first.Server, second.Server]).Send(DeleteRequest).GetProperty("first").GetInt32()
         );
-        foreach (var server in new[] { one, two, three })
+        Assert.Equal(Assert.Single(first.Requests).Split("Host:")[0], Assert.Single(second.Requests).Split("Host:")[0]);
+    }
+
+    [Fact]
+    public void Skips_a_server_that_refuses_the_connection()
+    {
+        using var offline = new FakeHttpServer();
+        Assert.Empty(offline.Requests);
+        using var second = new FakeHttpServer(SuccessResponse);
+        Assert.Equal(
+            7,
+            new ApiClient([offline.Server, second.Server]).Send(DeleteRequest).GetProperty("first").GetInt32()
+        );
+    }
+
+    [Fact]
+    public void Tries_the_last_successful_server_first()
+    {
+        using var first = new FakeHttpServer(UnavailableResponse, SuccessResponse);
+        using var second = new FakeHttpServer(SuccessResponse, SuccessResponse);
+        var client = new ApiClient([first.Server, second.Server]);
+        client.Send(DeleteRequest);
+        client.Send(DeleteRequest);
+        Assert.Equal(2, second.Requests.Count);
+        Assert.Equal(7, client.Send(DeleteRequest).GetProperty("first").GetInt32()); // It has gone, and the other one comes next.
+        Assert.Equal(2, first.Requests.Count);
+    }
+
+    [Fact]
+    public void Unknown_outcome_is_retried_with_the_same_idempotency_key()
+    {
+        using var first = new FakeHttpServer(OutcomeUnknownResponse);
+        using var second = new FakeHttpServer(FakeHttpServer.CloseWithoutResponse);
+        using var third = new FakeHttpServer(SuccessResponse);
+        Assert.Equal(
+            7,
+            new ApiClient([first.Server, second.Server, third.Server])
+                .Send(RequestWithIdempotencyKey)
+                .GetProperty("first")
+                .GetInt32()
+        );
+        foreach (var server in new[] { first, second, third })
         {
             Assert.Contains("Idempotency-Key: k-1\r\n", Assert.Single(server.Requests), StringComparison.Ordinal);
         }
     }
 
     [Fact]
-    public void Without_a_key_an_unknown_outcome_is_told_and_not_asked_again()
+    public void Unknown_outcome_without_an_idempotency_key_is_reported_and_not_retried()
     {
-        using var unknown = new ScriptedServer(Unknown);
-        using var broken = new ScriptedServer(ScriptedServer.Breaks);
-        using var other = new ScriptedServer(Done);
-        Assert.Equal("Nobody knows.", Fails([unknown.Server, other.Server], Removal));
+        using var outcomeUnknown = new FakeHttpServer(OutcomeUnknownResponse);
+        using var disconnecting = new FakeHttpServer(FakeHttpServer.CloseWithoutResponse);
+        using var other = new FakeHttpServer(SuccessResponse);
+        Assert.Equal("Nobody knows.", GetErrorMessage([outcomeUnknown.Server, other.Server], DeleteRequest));
         Assert.StartsWith(
             "It is unknown whether this was done",
-            Fails([broken.Server, other.Server], Removal),
+            GetErrorMessage([disconnecting.Server, other.Server], DeleteRequest),
             StringComparison.Ordinal
         );
     }
 
     [Fact]
-    public void A_refusal_is_the_servers_sentence()
+    public void Rejection_reports_the_error_detail_from_the_server()
     {
-        using var server = new ScriptedServer(
-            ScriptedServer.Answer(409, """{"title":"Conflict","detail":"It exists\nwith step 2."}""")
+        using var server = new FakeHttpServer(
+            FakeHttpServer.CreateResponse(409, """{"title":"Conflict","detail":"It exists\nwith step 2."}""")
         );
-        Assert.Equal("It exists with step 2.", Fails([server.Server], Removal));
-        using var other = new ScriptedServer(ScriptedServer.Answer(404, "<html>"));
-        Assert.Contains("404", Fails([other.Server], Removal), StringComparison.Ordinal);
-        using var stranger = new ScriptedServer(ScriptedServer.Answer(200, "<html>"));
-        Assert.Contains("--server", Fails([stranger.Server], Removal), StringComparison.Ordinal);
+        Assert.Equal("It exists with step 2.", GetErrorMessage([server.Server], DeleteRequest));
+        using var other = new FakeHttpServer(FakeHttpServer.CreateResponse(404, "<html>"));
+        Assert.Contains("404", GetErrorMessage([other.Server], DeleteRequest), StringComparison.Ordinal);
+        using var nonOrdoServer = new FakeHttpServer(FakeHttpServer.CreateResponse(200, "<html>"));
+        Assert.Contains("--server", GetErrorMessage([nonOrdoServer.Server], DeleteRequest), StringComparison.Ordinal);
     }
 
     [Fact]
-    public void Without_a_majority_the_members_own_sentence_is_the_last_word_and_refused_connections_are_not()
+    public void No_quorum_error_takes_precedence_over_refused_connections()
     {
-        using var gone = new ScriptedServer();
-        Assert.Empty(gone.Requests);
-        using var one = new ScriptedServer(NotDone);
-        Assert.Equal("No leader.", Fails([gone.Server, one.Server], Keyed, Brief));
-    }
-
-    [Fact]
-    public void When_nobody_takes_it_up_the_line_names_every_server()
-    {
-        using var one = new ScriptedServer();
-        using var two = new ScriptedServer();
-        Assert.Empty(one.Requests.Concat(two.Requests));
-        var line = Fails([one.Server, two.Server], Keyed, Brief);
+        using var offline = new FakeHttpServer();
+        Assert.Empty(offline.Requests);
+        using var first = new FakeHttpServer(UnavailableResponse);
         Assert.Equal(
-            $"No answer: {one.Server}, {two.Server} refused the connection. Start a cluster with 'ordo up', or name one with --server.",
-            line
+            "No leader.",
+            GetErrorMessage([offline.Server, first.Server], RequestWithIdempotencyKey, NoRetryTimeouts)
         );
     }
 
     [Fact]
-    public async Task A_server_without_TLS_is_not_called_untrusted()
+    public void Error_lists_every_server_when_all_refuse_the_connection()
+    {
+        using var first = new FakeHttpServer();
+        using var second = new FakeHttpServer();
+        Assert.Empty(first.Requests.Concat(second.Requests));
+        var error = GetErrorMessage([first.Server, second.Server], RequestWithIdempotencyKey, NoRetryTimeouts);
+        Assert.Equal(
+            $"No answer: {first.Server}, {second.Server} refused the connection. Start a cluster with 'ordo up', or name one with --server.",
+            error
+        );
+    }
+
+    [Fact]
+    public async Task Server_without_TLS_is_not_reported_as_untrusted()
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
@@ -128,7 +149,7 @@ public sealed class ApiClientTests
         var server = new ApiServer("127.0.0.1", ((IPEndPoint)listener.LocalEndpoint).Port, IsSecure: true);
         Assert.Equal(
             "speaks no TLS: name it with http://",
-            HttpExchange.Send(server, Keyed, TimeSpan.FromSeconds(30)).Trouble
+            HttpExchange.Send(server, RequestWithIdempotencyKey, TimeSpan.FromSeconds(30)).Error
         );
         await serving;
 
@@ -141,21 +162,27 @@ public sealed class ApiClientTests
     }
 
     [Fact]
-    public void What_may_have_been_done_is_never_called_not_done()
+    public void Unknown_outcome_is_never_downgraded_to_unavailable()
     {
-        using var one = new ScriptedServer(Unknown);
-        using var two = new ScriptedServer(NotDone);
-        Assert.Equal("It is unknown whether this was done: No leader.", Fails([one.Server, two.Server], Keyed, Brief));
+        using var first = new FakeHttpServer(OutcomeUnknownResponse);
+        using var second = new FakeHttpServer(UnavailableResponse);
+        Assert.Equal(
+            "It is unknown whether this was done: No leader.",
+            GetErrorMessage([first.Server, second.Server], RequestWithIdempotencyKey, NoRetryTimeouts)
+        );
     }
 
     [Fact]
-    public void The_status_tells_what_was_there_already()
+    public void Send_returns_the_HTTP_status_code()
     {
-        using var server = new ScriptedServer(ScriptedServer.Answer(201, "{}"));
+        using var server = new FakeHttpServer(FakeHttpServer.CreateResponse(201, "{}"));
         new ApiClient([server.Server]).Send(new ApiRequest("PUT", "/v1/sequences/a") { Body = "{}" }, out var status);
         Assert.Equal(201, status);
     }
 
-    private static string Fails(IReadOnlyList<ApiServer> servers, ApiRequest request, ApiLimits? limits = null) =>
-        Assert.ThrowsAny<CommandException>(() => new ApiClient(servers, limits).Send(request)).Message;
+    private static string GetErrorMessage(
+        IReadOnlyList<ApiServer> servers,
+        ApiRequest request,
+        ApiTimeouts? timeouts = null
+    ) => Assert.ThrowsAny<CommandException>(() => new ApiClient(servers, timeouts).Send(request)).Message;
 }

@@ -11,14 +11,14 @@ public sealed class ApiServerTests
     [InlineData("one:1, two:2,3", "one:1 two:2 two:3")]
     [InlineData("http://one:1/,2", "one:1 one:2")]
     [InlineData("[::1]:7410,7420", "[::1]:7410 [::1]:7420")]
-    public void A_port_alone_stands_on_the_host_before_it(string text, string expected)
+    public void Bare_port_inherits_the_preceding_host(string text, string expected)
     {
         Assert.True(ApiServer.TryParseList(text, out var servers));
         Assert.Equal(expected, string.Join(' ', servers));
     }
 
     [Fact]
-    public void A_port_alone_is_as_secure_as_the_host_it_stands_on()
+    public void Bare_port_inherits_the_preceding_scheme()
     {
         Assert.True(ApiServer.TryParseList("https://one:1/,2,two:3", out var servers));
         Assert.Equal(["https://one:1", "https://one:2", "http://two:3"], servers.Select(server => server.Url));
@@ -39,5 +39,5 @@ public sealed class ApiServerTests
     [InlineData("user@host:7410")]
     [InlineData("a?b:7410")]
     [InlineData("%41:7410")]
-    public void What_is_no_list_of_servers_is_refused(string text) => Assert.False(ApiServer.TryParseList(text, out _));
+    public void Rejects_an_invalid_server_list(string text) => Assert.False(ApiServer.TryParseList(text, out _));
 }

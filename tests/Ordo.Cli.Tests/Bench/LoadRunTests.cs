@@ -6,179 +6,183 @@ namespace Ordo.Cli.Tests.Bench;
 /// <summary>A run against a cluster that is none.</summary>
 public sealed class LoadRunTests
 {
-    private const int Some = 20;
+    private const int RequestsPerPhase = 20;
 
     private static readonly TimeSpan Hour = TimeSpan.FromHours(1);
 
     [Theory]
-    [InlineData(LoadPlan.Leader, 1, new[] { 2 })]
-    [InlineData(LoadPlan.Follower, 1, new[] { 0 })]
-    [InlineData(LoadPlan.All, 5, new[] { 0, 1, 2 })]
-    public async Task Callers_ask_where_the_plan_says(string at, int callers, int[] members)
+    [InlineData(LoadPlan.LeaderTarget, 1, new[] { 2 })]
+    [InlineData(LoadPlan.FollowerTarget, 1, new[] { 0 })]
+    [InlineData(LoadPlan.AllMembersTarget, 5, new[] { 0, 1, 2 })]
+    public async Task Callers_send_requests_to_the_planned_target(string target, int callers, int[] members)
     {
-        var load = new FakeLoad();
-        var result = await RunAsync(load, callers, at, members.Length);
-        Assert.Equal(members, load.Asked.Distinct().Order());
-        Assert.Null(result.Fault);
-        Assert.Equal(load.Asked.Count, result.Kept);
-        Assert.InRange(result.Requests, Some - callers, result.Kept - Some + callers);
-        Assert.Equal(new MemberCosts(1, TimeSpan.FromSeconds(1), 1), result.Members);
+        var workload = new FakeWorkload();
+        var result = await RunAsync(workload, callers, target, members.Length);
+        Assert.Equal(members, workload.RequestedMembers.Distinct().Order());
+        Assert.Null(result.Violation);
+        Assert.Equal(workload.RequestedMembers.Count, result.TotalRequests);
+        Assert.InRange(
+            result.MeasuredRequests,
+            RequestsPerPhase - callers,
+            result.TotalRequests - RequestsPerPhase + callers
+        );
+        Assert.Equal(new MemberResourceUsage(1, TimeSpan.FromSeconds(1), 1), result.MemberUsage);
     }
 
     [Fact]
-    public async Task An_id_that_is_lost_is_found()
+    public async Task Detects_a_skipped_id()
     {
-        var result = await RunAsync(new FakeLoad { Lost = 3 }, callers: 2, LoadPlan.All);
-        Assert.Equal("3 was given to nobody, and 4 was", result.Fault);
+        var result = await RunAsync(new FakeWorkload { SkippedId = 3 }, callers: 2, LoadPlan.AllMembersTarget);
+        Assert.Equal("3 was given to nobody, and 4 was", result.Violation);
     }
 
     [Fact]
-    public async Task A_caller_that_fails_ends_the_run_and_nobody_asks_on()
+    public async Task Failing_caller_stops_the_run_and_all_other_callers()
     {
-        const int room = 100_000;
-        var load = new FakeLoad { Fails = 10 };
+        const int capacity = 100_000;
+        var workload = new FakeWorkload { FailAtId = 10 };
         var running = LoadRun.RunAsync(
-            load,
-            Plan(3, LoadPlan.All),
+            workload,
+            CreatePlan(3, LoadPlan.AllMembersTarget),
             1,
-            new Recorder(room, 3),
-            new HandClock(),
+            new SampleRecorder(capacity, 3),
+            new ManualTimeProvider(),
             TestContext.Current.CancellationToken
         );
         Assert.Equal("no more", (await Assert.ThrowsAsync<CommandException>(() => running)).Message);
-        Assert.Equal(0, load.UnderWay);
-        Assert.InRange(load.Asked.Count, 10, room - 1); // The others did not go on until the recorder was full.
+        Assert.Equal(0, workload.InFlightCount);
+        Assert.InRange(workload.RequestedMembers.Count, 10, capacity - 1); // The others did not go on until the recorder was full.
     }
 
     [Fact]
-    public async Task A_stall_that_outlasts_the_measurement_extends_it()
+    public async Task Stall_that_outlasts_the_measurement_extends_it()
     {
         var stall = new TaskCompletionSource();
-        var load = new FakeLoad { Stall = stall.Task };
-        var timers = new HandClock();
+        var workload = new FakeWorkload { ResponseGate = stall.Task };
+        var timers = new ManualTimeProvider();
         var running = LoadRun.RunAsync(
-            load,
-            Plan(1, LoadPlan.All),
+            workload,
+            CreatePlan(1, LoadPlan.AllMembersTarget),
             1,
-            new Recorder(1_000_000, 1),
+            new SampleRecorder(1_000_000, 1),
             timers,
             TestContext.Current.CancellationToken
         );
-        (await timers.NextAsync()).End(); // The warm-up.
-        (await timers.NextAsync()).End(); // The planned measurement, without a single answer.
-        var extension = await timers.NextAsync();
+        (await timers.WaitForNextTimerAsync()).Fire(); // The warm-up.
+        (await timers.WaitForNextTimerAsync()).Fire(); // The planned measurement, without a single answer.
+        var extensionTimer = await timers.WaitForNextTimerAsync();
 
-        var answered = load.AnsweredAsync(Some);
+        var responsesReceived = workload.WaitForResponsesAsync(RequestsPerPhase);
         stall.SetResult();
-        await answered;
-        extension.End();
+        await responsesReceived;
+        extensionTimer.Fire();
 
-        Assert.Null((await running).Fault);
+        Assert.Null((await running).Violation);
     }
 
     [Fact]
-    public async Task A_stop_ends_the_run()
+    public async Task Cancellation_stops_the_run()
     {
         using var stop = new CancellationTokenSource();
-        var load = new FakeLoad();
+        var workload = new FakeWorkload();
         var running = LoadRun.RunAsync(
-            load,
-            Plan(2, LoadPlan.All),
+            workload,
+            CreatePlan(2, LoadPlan.AllMembersTarget),
             1,
-            new Recorder(1_000_000, 2),
-            new HandClock(),
+            new SampleRecorder(1_000_000, 2),
+            new ManualTimeProvider(),
             stop.Token
         );
-        await load.AnsweredAsync(Some);
+        await workload.WaitForResponsesAsync(RequestsPerPhase);
         await stop.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => running);
-        Assert.Equal(0, load.UnderWay);
+        Assert.Equal(0, workload.InFlightCount);
     }
 
     [Fact]
-    public async Task A_recorder_that_is_full_in_the_warm_up_is_said_to_be()
+    public async Task Full_recorder_during_warm_up_fails_the_run()
     {
-        var load = new FakeLoad();
+        var workload = new FakeWorkload();
         var running = LoadRun.RunAsync(
-            load,
-            Plan(3, LoadPlan.All),
+            workload,
+            CreatePlan(3, LoadPlan.AllMembersTarget),
             1,
-            new Recorder(Some, 3),
-            new HandClock(),
+            new SampleRecorder(RequestsPerPhase, 3),
+            new ManualTimeProvider(),
             TestContext.Current.CancellationToken
         );
         var failure = await Assert.ThrowsAsync<CommandException>(() => running);
         Assert.Contains("make --warm-up shorter", failure.Message, StringComparison.Ordinal);
-        Assert.InRange(load.Asked.Count, Some, Some + 3);
+        Assert.InRange(workload.RequestedMembers.Count, RequestsPerPhase, RequestsPerPhase + 3);
     }
 
     [Fact]
-    public async Task A_recorder_that_is_full_while_it_is_measured_shortens_the_run_and_a_remark_says_so()
+    public async Task Full_recorder_during_measurement_shortens_the_run_with_a_warning()
     {
-        const int room = 100_000;
-        var load = new FakeLoad();
-        var timers = new HandClock();
+        const int capacity = 100_000;
+        var workload = new FakeWorkload();
+        var timers = new ManualTimeProvider();
         var running = LoadRun.RunAsync(
-            load,
-            Plan(3, LoadPlan.All),
+            workload,
+            CreatePlan(3, LoadPlan.AllMembersTarget),
             1,
-            new Recorder(room, 3),
+            new SampleRecorder(capacity, 3),
             timers,
             TestContext.Current.CancellationToken
         );
-        var endWarmUp = await timers.NextAsync();
-        await load.AnsweredAsync(Some);
-        endWarmUp.End();
-        await timers.NextAsync();
-        load.Quick = int.MaxValue; // It is measured now.
+        var warmUpTimer = await timers.WaitForNextTimerAsync();
+        await workload.WaitForResponsesAsync(RequestsPerPhase);
+        warmUpTimer.Fire();
+        await timers.WaitForNextTimerAsync();
+        workload.FastRequestCount = int.MaxValue; // It is measured now.
         var result = await running;
-        Assert.InRange(result.Kept, room, room + 3);
-        Assert.Null(result.Fault);
+        Assert.InRange(result.TotalRequests, capacity, capacity + 3);
+        Assert.Null(result.Violation);
         Assert.Contains(
             "of 3600 s: no more than 100000 requests are kept",
-            Assert.Single(result.Remarks),
+            Assert.Single(result.Warnings),
             StringComparison.Ordinal
         );
     }
 
     [Theory]
-    [InlineData(LoadPlan.Leader, 1)]
-    [InlineData(LoadPlan.All, 0)]
-    public async Task A_leader_that_changes_under_a_lone_caller_is_remarked(string at, int remarks)
+    [InlineData(LoadPlan.LeaderTarget, 1)]
+    [InlineData(LoadPlan.AllMembersTarget, 0)]
+    public async Task Leader_change_causes_a_warning_only_when_targeting_the_leader(string target, int warningCount)
     {
-        var result = await RunAsync(new FakeLoad { Leaders = new([2, 0]) }, callers: 1, at);
-        Assert.Equal(remarks, result.Remarks.Count);
-        Assert.All(result.Remarks, remark =>
-            Assert.Contains("another member leads now", remark, StringComparison.Ordinal)
+        var result = await RunAsync(new FakeWorkload { Leaders = new([2, 0]) }, callers: 1, target);
+        Assert.Equal(warningCount, result.Warnings.Count);
+        Assert.All(result.Warnings, warning =>
+            Assert.Contains("another member leads now", warning, StringComparison.Ordinal)
         );
     }
 
-    private static LoadPlan Plan(int callers, string at) => new(callers, at, Hour, Hour);
+    private static LoadPlan CreatePlan(int callers, string target) => new(callers, target, Hour, Hour);
 
     /// <summary>
     /// Runs a plan: both its times pass once some requests were answered, and so many members were asked.
     /// </summary>
-    private static async Task<LoadResult> RunAsync(FakeLoad load, int callers, string at, int members = 1)
+    private static async Task<LoadResult> RunAsync(FakeWorkload workload, int callers, string target, int members = 1)
     {
-        var timers = new HandClock();
+        var timers = new ManualTimeProvider();
         var running = LoadRun.RunAsync(
-            load,
-            Plan(callers, at),
+            workload,
+            CreatePlan(callers, target),
             step: 1,
-            new Recorder(1_000_000, callers),
+            new SampleRecorder(1_000_000, callers),
             timers,
             TestContext.Current.CancellationToken
         );
-        for (var time = 0; time < 2; time++)
+        for (var phase = 0; phase < 2; phase++)
         {
-            var fire = await timers.NextAsync();
-            await load.AnsweredAsync(Some);
-            while (load.Asked.Distinct().Count() < members)
+            var timer = await timers.WaitForNextTimerAsync();
+            await workload.WaitForResponsesAsync(RequestsPerPhase);
+            while (workload.RequestedMembers.Distinct().Count() < members)
             {
-                await load.AnsweredAsync(1);
+                await workload.WaitForResponsesAsync(1);
             }
 
-            fire.End();
+            timer.Fire();
         }
 
         return await running;

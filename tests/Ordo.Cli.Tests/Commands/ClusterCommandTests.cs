@@ -6,55 +6,61 @@ namespace Ordo.Cli.Tests.Commands;
 /// <summary>Whose word <c>ordo cluster status</c> takes.</summary>
 public sealed class ClusterCommandTests
 {
-    private static readonly string WithoutLeader = ScriptedServer.Answer(
+    private static readonly string NoLeaderResponse = FakeHttpServer.CreateResponse(
         200,
         """{"leader":null,"term":0,"members":[{"role":"follower"},{"role":"unreachable"}]}"""
     );
-    private static readonly string JustStarted = ScriptedServer.Answer(
+    private static readonly string UnreachableLeaderResponse = FakeHttpServer.CreateResponse(
         200,
         """{"leader":2,"term":2,"members":[{"role":"follower"},{"role":"unreachable"}]}"""
     );
-    private static readonly string WithLeader = ScriptedServer.Answer(
+    private static readonly string HealthyResponse = FakeHttpServer.CreateResponse(
         200,
         """{"leader":2,"term":3,"members":[{"role":"follower"},{"role":"leader"}]}"""
     );
 
     [Fact]
-    public void A_member_that_misses_others_is_not_the_last_to_be_asked()
+    public void Status_queries_the_next_member_while_some_are_unreachable()
     {
-        using var lost = new ScriptedServer(WithoutLeader);
-        using var restarted = new ScriptedServer(JustStarted);
-        using var other = new ScriptedServer(WithLeader);
-        using var notAsked = new ScriptedServer(WithLeader);
-        var cluster = ClusterCommand.Ask(
-            [lost.Server, restarted.Server, other.Server, notAsked.Server],
+        using var leaderless = new FakeHttpServer(NoLeaderResponse);
+        using var restarted = new FakeHttpServer(UnreachableLeaderResponse);
+        using var healthy = new FakeHttpServer(HealthyResponse);
+        using var unused = new FakeHttpServer(HealthyResponse);
+        var cluster = ClusterCommand.FetchStatus(
+            [leaderless.Server, restarted.Server, healthy.Server, unused.Server],
             TimeSpan.FromMinutes(1)
         );
         Assert.Equal(3, cluster.GetProperty("term").GetInt32());
     }
 
     [Fact]
-    public void When_all_miss_somebody_who_misses_fewest_is_believed()
+    public void Status_prefers_the_most_complete_response()
     {
-        using var lost = new ScriptedServer(WithoutLeader);
-        using var one = new ScriptedServer(JustStarted);
+        using var leaderless = new FakeHttpServer(NoLeaderResponse);
+        using var restarted = new FakeHttpServer(UnreachableLeaderResponse);
         Assert.Equal(
             2,
-            ClusterCommand.Ask([lost.Server, one.Server], TimeSpan.FromMinutes(1)).GetProperty("term").GetInt32()
+            ClusterCommand
+                .FetchStatus([leaderless.Server, restarted.Server], TimeSpan.FromMinutes(1))
+                .GetProperty("term")
+                .GetInt32()
         );
     }
 
     [Fact]
-    public void An_election_is_waited_for()
+    public void Status_waits_for_an_election()
     {
-        using var only = new ScriptedServer(WithoutLeader, WithoutLeader, WithLeader);
-        Assert.Equal(3, ClusterCommand.Ask([only.Server], TimeSpan.FromMinutes(1)).GetProperty("term").GetInt32());
+        using var server = new FakeHttpServer(NoLeaderResponse, NoLeaderResponse, HealthyResponse);
+        Assert.Equal(
+            3,
+            ClusterCommand.FetchStatus([server.Server], TimeSpan.FromMinutes(1)).GetProperty("term").GetInt32()
+        );
     }
 
     [Fact]
-    public void That_there_is_none_is_told_in_the_end()
+    public void Status_reports_no_leader_after_the_timeout()
     {
-        using var only = new ScriptedServer(WithoutLeader);
-        Assert.Equal(0, ClusterCommand.Ask([only.Server], TimeSpan.Zero).GetProperty("term").GetInt32());
+        using var server = new FakeHttpServer(NoLeaderResponse);
+        Assert.Equal(0, ClusterCommand.FetchStatus([server.Server], TimeSpan.Zero).GetProperty("term").GetInt32());
     }
 }

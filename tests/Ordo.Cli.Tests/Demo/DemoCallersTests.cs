@@ -8,64 +8,64 @@ namespace Ordo.Cli.Tests.Demo;
 /// <summary>The callers of the demo, and what is kept of them.</summary>
 public sealed class DemoCallersTests : IDisposable
 {
-    private const int Room = 1000;
+    private const int Capacity = 1000;
 
-    private readonly CancellationTokenSource _end = new();
-    private readonly DemoState _state = new(new Recorder(Room, callers: 3), callers: 3);
-    private long _last;
+    private readonly CancellationTokenSource _stop = new();
+    private readonly DemoState _state = new(new SampleRecorder(Capacity, callers: 3), callers: 3);
+    private long _lastId;
 
     [Fact]
-    public async Task A_caller_that_gets_no_id_ends_the_others()
+    public async Task Failing_caller_stops_the_other_callers()
     {
-        var calling = new DemoCallers(_state, _end).RunAsync([
+        var running = new DemoCallers(_state, _stop).RunAsync([
             NextAsync,
             NextAsync,
             () => Task.FromException<long>(new CommandException("none")),
         ]);
-        Assert.Equal("none", (await Assert.ThrowsAsync<CommandException>(() => calling)).Message);
-        Assert.True(_end.IsCancellationRequested);
+        Assert.Equal("none", (await Assert.ThrowsAsync<CommandException>(() => running)).Message);
+        Assert.True(_stop.IsCancellationRequested);
         Assert.False(_state.IsFull); // It is not what ended them.
     }
 
     [Fact]
-    public async Task They_end_when_there_is_no_room_for_more()
+    public async Task Callers_stop_when_the_recorder_is_full()
     {
-        await new DemoCallers(_state, _end).RunAsync([NextAsync, NextAsync, NextAsync]);
-        Assert.True(_end.IsCancellationRequested && _state.IsFull);
-        Assert.InRange(_state.Ids, Room, Room + 2);
+        await new DemoCallers(_state, _stop).RunAsync([NextAsync, NextAsync, NextAsync]);
+        Assert.True(_stop.IsCancellationRequested && _state.IsFull);
+        Assert.InRange(_state.IdCount, Capacity, Capacity + 2);
     }
 
     [Fact]
-    public void All_were_served_when_each_has_an_id_that_it_asked_for_since()
+    public void AllWereServedSince_requires_a_later_request_from_every_caller()
     {
         var before = Stopwatch.GetTimestamp();
-        var kill = before + Stopwatch.Frequency;
-        var after = kill + 1;
-        _state.Given(caller: 0, id: 1, after);
-        _state.Given(caller: 1, id: 2, after);
-        _state.Given(caller: 1, id: 3, after);
-        _state.Given(caller: 2, id: 4, before);
-        Assert.False(_state.AllWereServedSince(kill));
-        _state.Given(caller: 2, id: 5, after);
-        Assert.True(_state.AllWereServedSince(kill));
+        var killedAt = before + Stopwatch.Frequency;
+        var after = killedAt + 1;
+        _state.RecordId(caller: 0, id: 1, after);
+        _state.RecordId(caller: 1, id: 2, after);
+        _state.RecordId(caller: 1, id: 3, after);
+        _state.RecordId(caller: 2, id: 4, before);
+        Assert.False(_state.AllWereServedSince(killedAt));
+        _state.RecordId(caller: 2, id: 5, after);
+        Assert.True(_state.AllWereServedSince(killedAt));
     }
 
     [Fact]
-    public void The_longest_silence_and_the_longest_wait_are_kept_until_they_are_forgotten()
+    public void Tracks_the_longest_stall_and_wait_until_reset()
     {
         var minute = 60 * Stopwatch.Frequency;
-        _state.Given(caller: 0, id: 1, Stopwatch.GetTimestamp() - minute);
-        Assert.True(_state.LongestWait() >= TimeSpan.FromMinutes(1));
-        var silence = _state.LongestSilence();
-        Assert.True(_state.LongestSilence() >= silence); // The present one is included.
-        _state.Given(caller: 1, id: 2, Stopwatch.GetTimestamp());
-        Assert.True(_state.LongestSilence() >= silence);
-        _state.ForgetWaits();
-        Assert.Equal(TimeSpan.Zero, _state.LongestWait());
-        Assert.Equal((2, 2), (_state.Ids, _state.Highest));
+        _state.RecordId(caller: 0, id: 1, Stopwatch.GetTimestamp() - minute);
+        Assert.True(_state.GetLongestWait() >= TimeSpan.FromMinutes(1));
+        var stall = _state.GetLongestStall();
+        Assert.True(_state.GetLongestStall() >= stall); // The present one is included.
+        _state.RecordId(caller: 1, id: 2, Stopwatch.GetTimestamp());
+        Assert.True(_state.GetLongestStall() >= stall);
+        _state.ResetWaitTimes();
+        Assert.Equal(TimeSpan.Zero, _state.GetLongestWait());
+        Assert.Equal((2, 2), (_state.IdCount, _state.HighestId));
     }
 
-    public void Dispose() => _end.Dispose();
+    public void Dispose() => _stop.Dispose();
 
-    private Task<long> NextAsync() => Task.FromResult(Interlocked.Increment(ref _last));
+    private Task<long> NextAsync() => Task.FromResult(Interlocked.Increment(ref _lastId));
 }

@@ -1,7 +1,7 @@
 using System.Diagnostics;
+using Ordo.Cli.Bench;
 using Ordo.Cli.Demo;
 using Spectre.Console;
-using Recorder = Ordo.Cli.Bench.Recorder;
 
 namespace Ordo.Cli.Tests.Demo;
 
@@ -16,38 +16,38 @@ public sealed class LiveDemoViewTests
     ];
 
     [Fact]
-    public void It_fits_into_80_columns_and_shows_who_is_dead()
+    public void Frame_fits_80_columns_and_shows_killed_members()
     {
-        var state = new DemoState(new Recorder(10, 1), callers: 1);
-        state.Given(caller: 0, id: 7, Stopwatch.GetTimestamp());
-        var story = Enumerable
+        var state = new DemoState(new SampleRecorder(10, 1), callers: 1);
+        state.RecordId(caller: 0, id: 7, Stopwatch.GetTimestamp());
+        var events = Enumerable
             .Range(1, 11)
-            .Select(n => PlainDemoView.Line(TimeSpan.FromSeconds(n), new string('x', 50 + (n * 5))));
-        var drawn = Draw(state, story).Split('\n', StringSplitOptions.RemoveEmptyEntries);
+            .Select(n => PlainDemoView.FormatEvent(TimeSpan.FromSeconds(n), new string('x', 50 + (n * 5))));
+        var lines = Render(state, events).Split('\n', StringSplitOptions.RemoveEmptyEntries);
 
-        Assert.All(drawn, line => Assert.InRange(line.TrimEnd().Length, 0, 80));
-        Assert.InRange(drawn.Length, 1, 24);
-        Assert.Contains(drawn, line =>
+        Assert.All(lines, line => Assert.InRange(line.TrimEnd().Length, 0, 80));
+        Assert.InRange(lines.Length, 1, 24);
+        Assert.Contains(lines, line =>
             line.Contains('3', StringComparison.Ordinal) && line.Contains("killed", StringComparison.Ordinal)
         );
-        Assert.Contains(drawn, line =>
+        Assert.Contains(lines, line =>
             line.StartsWith("ids: 1   1234/s   highest: 7   since the last: ", StringComparison.Ordinal)
         );
     }
 
-    private static string Draw(DemoState state, IEnumerable<string> story)
+    private static string Render(DemoState state, IEnumerable<string> events)
     {
-        var drawn = new StringWriter();
+        var output = new StringWriter();
         var console = AnsiConsole.Create(
             new AnsiConsoleSettings
             {
                 Ansi = AnsiSupport.No,
                 ColorSystem = ColorSystemSupport.NoColors,
-                Out = new AnsiConsoleOutput(drawn),
+                Out = new AnsiConsoleOutput(output),
             }
         );
         console.Profile.Width = 80;
-        console.Write(LiveDemoView.Picture(state, 1234, Members, story));
-        return drawn.ToString();
+        console.Write(LiveDemoView.BuildFrame(state, 1234, Members, events));
+        return output.ToString();
     }
 }

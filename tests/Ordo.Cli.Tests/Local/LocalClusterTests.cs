@@ -9,49 +9,49 @@ namespace Ordo.Cli.Tests.Local;
 /// <summary>What <c>ordo up</c> does when members end, with members that end on request.</summary>
 public sealed class LocalClusterTests
 {
-    private static readonly IReadOnlyList<MemberEntry> Members = ClusterFile.Create(3).Members;
+    private static readonly IReadOnlyList<ClusterFileMember> Members = ClusterFile.Create(3).Members;
 
     [Fact]
-    public async Task It_goes_on_when_a_member_ends_and_says_how_to_start_it_again()
+    public async Task Keeps_running_and_reports_when_a_member_exits()
     {
-        var world = new World();
+        var harness = new LocalClusterHarness();
         using var stop = new CancellationTokenSource();
-        var running = world.RunAsync(restarts: false, stop.Token);
-        world.EndOf(2, "killed by signal 9");
-        Assert.Equal("started 1:1 2:2 3:3", await world.ToldAsync());
-        Assert.Equal("ended 2: killed by signal 9", await world.ToldAsync());
+        var running = harness.RunAsync(autoRestart: false, stop.Token);
+        harness.ExitMember(2, "killed by signal 9");
+        Assert.Equal("started 1:1 2:2 3:3", await harness.ReadReportAsync());
+        Assert.Equal("ended 2: killed by signal 9", await harness.ReadReportAsync());
 
         await stop.CancelAsync();
         await running;
-        Assert.Equal(["start", "stop", "dispose"], world.DeedsOf(1));
-        Assert.Equal(["start", "dispose"], world.DeedsOf(2));
-        Assert.Equal(["start", "stop", "dispose"], world.DeedsOf(3));
+        Assert.Equal(["start", "stop", "dispose"], harness.GetLifecycleCalls(1));
+        Assert.Equal(["start", "dispose"], harness.GetLifecycleCalls(2));
+        Assert.Equal(["start", "stop", "dispose"], harness.GetLifecycleCalls(3));
     }
 
     [Fact]
-    public async Task With_restart_a_member_that_ended_is_started_again()
+    public async Task Restarts_an_exited_member_when_restart_is_enabled()
     {
-        var world = new World();
+        var harness = new LocalClusterHarness();
         using var stop = new CancellationTokenSource();
-        var running = world.RunAsync(restarts: true, stop.Token);
-        world.EndOf(3, "exit code 1");
-        Assert.Equal("started 1:1 2:2 3:3", await world.ToldAsync());
-        Assert.Equal("ended 3: exit code 1, again in 0 ms", await world.ToldAsync());
-        Assert.Equal("restarted 3 as 4", await world.ToldAsync());
+        var running = harness.RunAsync(autoRestart: true, stop.Token);
+        harness.ExitMember(3, "exit code 1");
+        Assert.Equal("started 1:1 2:2 3:3", await harness.ReadReportAsync());
+        Assert.Equal("ended 3: exit code 1, again in 0 ms", await harness.ReadReportAsync());
+        Assert.Equal("restarted 3 as 4", await harness.ReadReportAsync());
 
         await stop.CancelAsync();
         await running;
-        Assert.Equal(["start", "dispose", "start", "stop", "dispose"], world.DeedsOf(3));
+        Assert.Equal(["start", "dispose", "start", "stop", "dispose"], harness.GetLifecycleCalls(3));
     }
 
     [Fact]
-    public async Task When_all_members_have_ended_it_ends_with_a_line()
+    public async Task Fails_when_all_members_have_exited()
     {
-        var world = new World();
-        var running = world.RunAsync(restarts: false, TestContext.Current.CancellationToken);
+        var harness = new LocalClusterHarness();
+        var running = harness.RunAsync(autoRestart: false, TestContext.Current.CancellationToken);
         foreach (var member in Members)
         {
-            world.EndOf(member.Id, "exit code 1");
+            harness.ExitMember(member.Id, "exit code 1");
         }
 
         var failure = await Assert.ThrowsAsync<CommandException>(() => running);
@@ -59,103 +59,119 @@ public sealed class LocalClusterTests
     }
 
     [Fact]
-    public async Task A_member_that_cannot_start_leaves_the_others_running()
+    public async Task Member_that_fails_to_start_leaves_the_others_running()
     {
-        var world = new World { Unstartable = 1 };
+        var harness = new LocalClusterHarness { FailingMemberId = 1 };
         using var stop = new CancellationTokenSource();
-        var running = world.RunAsync(restarts: false, stop.Token);
-        Assert.Equal("started 1:0 2:1 3:2", await world.ToldAsync());
-        Assert.Equal("ended 1: it cannot", await world.ToldAsync());
+        var running = harness.RunAsync(autoRestart: false, stop.Token);
+        Assert.Equal("started 1:0 2:1 3:2", await harness.ReadReportAsync());
+        Assert.Equal("ended 1: it cannot", await harness.ReadReportAsync());
 
         await stop.CancelAsync();
         await running;
-        Assert.Empty(world.DeedsOf(1));
-        Assert.Equal(["start", "stop", "dispose"], world.DeedsOf(2));
+        Assert.Empty(harness.GetLifecycleCalls(1));
+        Assert.Equal(["start", "stop", "dispose"], harness.GetLifecycleCalls(2));
     }
 
     /// <summary>
     /// Three members that do nothing until they are told to end, and a report that can be waited for.
     /// </summary>
-    private sealed class World : IUpReport
+    private sealed class LocalClusterHarness : IClusterReporter
     {
-        private readonly ConcurrentDictionary<int, Run> _runs = new();
-        private readonly Channel<string> _told = Channel.CreateUnbounded<string>();
-        private readonly ConcurrentQueue<(int Member, string What)> _deeds = new();
-        private int _processes;
+        private readonly ConcurrentDictionary<int, FakeRunningMember> _runningMembers = new();
+        private readonly Channel<string> _reports = Channel.CreateUnbounded<string>();
+        private readonly ConcurrentQueue<(int Member, string Operation)> _lifecycleCalls = new();
+        private int _lastProcessId;
 
         /// <summary>The member that cannot be started; 0 for none.</summary>
-        public int Unstartable { get; init; }
+        public int FailingMemberId { get; init; }
 
         /// <summary>What was done to a member, in order.</summary>
-        public IEnumerable<string> DeedsOf(int member) =>
-            _deeds.Where(deed => deed.Member == member).Select(deed => deed.What);
+        public IEnumerable<string> GetLifecycleCalls(int member) =>
+            _lifecycleCalls.Where(call => call.Member == member).Select(call => call.Operation);
 
-        public Task RunAsync(bool restarts, CancellationToken stop) =>
+        public Task RunAsync(bool autoRestart, CancellationToken stop) =>
             new LocalCluster(
                 Members,
                 StartAsync,
-                new MemberCommand("ordo.json", members: 3),
+                new MemberCommandLine("ordo.json", memberCount: 3),
                 this,
-                new StartWatch(Members, NeverReadyAsync, this),
-                restarts
+                new StartupMonitor(Members, NeverReadyAsync, this),
+                autoRestart
             ).RunAsync(stop);
 
-        public void EndOf(int member, string reason) => _runs[member].End(reason);
+        public void ExitMember(int member, string reason) => _runningMembers[member].Exit(reason);
 
         /// <summary>What it tells next, as soon as it does.</summary>
-        public async Task<string> ToldAsync() => await _told.Reader.ReadAsync(TestContext.Current.CancellationToken);
+        public async Task<string> ReadReportAsync() =>
+            await _reports.Reader.ReadAsync(TestContext.Current.CancellationToken);
 
-        public void Started(IReadOnlyList<(MemberEntry Member, int ProcessId)> members) =>
-            Tell("started " + string.Join(' ', members.Select(member => $"{member.Member.Id}:{member.ProcessId}")));
+        public void OnStarted(IReadOnlyList<(ClusterFileMember Member, int ProcessId)> members) =>
+            Report("started " + string.Join(' ', members.Select(member => $"{member.Member.Id}:{member.ProcessId}")));
 
-        public void Ready(IReadOnlyList<MemberEntry> ready, IReadOnlyList<MemberEntry> late) => Tell("ready");
+        public void OnReady(IReadOnlyList<ClusterFileMember> ready, IReadOnlyList<ClusterFileMember> late) =>
+            Report("ready");
 
-        public void Joined(MemberEntry member) => Tell("joined");
+        public void OnLateMemberReady(ClusterFileMember member) => Report("joined");
 
-        public void Ended(MemberEntry member, string reason, string restartLine, TimeSpan? again) =>
-            Tell($"ended {member.Id}: {reason}{(again is { } wait ? $", again in {wait.TotalMilliseconds} ms" : "")}");
+        public void OnMemberExited(
+            ClusterFileMember member,
+            string reason,
+            string restartCommand,
+            TimeSpan? restartDelay
+        ) =>
+            Report(
+                $"ended {member.Id}: {reason}{(restartDelay is { } delay ? $", again in {delay.TotalMilliseconds} ms" : "")}"
+            );
 
-        public void Restarted(MemberEntry member, int processId) => Tell($"restarted {member.Id} as {processId}");
+        public void OnMemberRestarted(ClusterFileMember member, int processId) =>
+            Report($"restarted {member.Id} as {processId}");
 
-        private static Task NeverReadyAsync(MemberEntry member, CancellationToken stop) =>
+        private static Task NeverReadyAsync(ClusterFileMember member, CancellationToken stop) =>
             new TaskCompletionSource().Task.WaitAsync(stop);
 
-        private void Tell(string what) => _told.Writer.TryWrite(what);
+        private void Report(string message) => _reports.Writer.TryWrite(message);
 
-        private Task<IMemberRun> StartAsync(MemberEntry member)
+        private Task<IRunningMember> StartAsync(ClusterFileMember member)
         {
-            if (member.Id == Unstartable)
+            if (member.Id == FailingMemberId)
             {
-                throw new MemberStartFailure("it cannot");
+                throw new LocalMemberStartException("it cannot");
             }
 
-            _deeds.Enqueue((member.Id, "start"));
-            var run = new Run(member.Id, ++_processes, _deeds);
-            _runs[member.Id] = run;
-            return Task.FromResult<IMemberRun>(run);
+            _lifecycleCalls.Enqueue((member.Id, "start"));
+            var runningMember = new FakeRunningMember(member.Id, ++_lastProcessId, _lifecycleCalls);
+            _runningMembers[member.Id] = runningMember;
+            return Task.FromResult<IRunningMember>(runningMember);
         }
     }
 
-    private sealed class Run(int member, int process, ConcurrentQueue<(int Member, string What)> deeds) : IMemberRun
+    private sealed class FakeRunningMember(
+        int member,
+        int processId,
+        ConcurrentQueue<(int Member, string Operation)> lifecycleCalls
+    ) : IRunningMember
     {
-        private readonly TaskCompletionSource<string?> _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        private readonly TaskCompletionSource<string?> _exited = new(
+            TaskCreationOptions.RunContinuationsAsynchronously
+        );
 
-        public int ProcessId => process;
+        public int ProcessId => processId;
 
-        public Task<string?> Ended => _ended.Task;
+        public Task<string?> Completion => _exited.Task;
 
-        public void End(string? reason) => _ended.TrySetResult(reason);
+        public void Exit(string? reason) => _exited.TrySetResult(reason);
 
         public Task StopAsync()
         {
-            deeds.Enqueue((member, "stop"));
-            End(null);
+            lifecycleCalls.Enqueue((member, "stop"));
+            Exit(null);
             return Task.CompletedTask;
         }
 
         public ValueTask DisposeAsync()
         {
-            deeds.Enqueue((member, "dispose"));
+            lifecycleCalls.Enqueue((member, "dispose"));
             return ValueTask.CompletedTask;
         }
     }

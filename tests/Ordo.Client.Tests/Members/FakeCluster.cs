@@ -14,17 +14,17 @@ internal sealed class FakeCluster
     private readonly Lock _lock = new();
     private readonly Dictionary<string, Sequence> _sequences = [];
     private readonly Dictionary<ulong, Dictionary<ulong, NextItemReply>> _sessions = [];
-    private ulong _nextSession = 1;
+    private ulong _nextSessionId = 1;
 
     public Guid Id { get; } = Guid.NewGuid();
 
     /// <summary>Whether it was formed: before that it has no id.</summary>
-    public bool IsFormed { get; set; } = true;
+    public bool IsBootstrapped { get; set; } = true;
 
     public ConcurrentBag<FakeMember> Members { get; } = [];
 
     /// <summary>How many sessions are open.</summary>
-    public int OpenSessions
+    public int OpenSessionCount
     {
         get
         {
@@ -39,8 +39,8 @@ internal sealed class FakeCluster
     {
         lock (_lock)
         {
-            _sessions.Add(_nextSession, []);
-            return _nextSession++;
+            _sessions.Add(_nextSessionId, []);
+            return _nextSessionId++;
         }
     }
 
@@ -61,7 +61,7 @@ internal sealed class FakeCluster
     }
 
     /// <summary>How many ids of a sequence were given.</summary>
-    public long Given(string name)
+    public long GetIssuedCount(string name)
     {
         lock (_lock)
         {
@@ -72,28 +72,28 @@ internal sealed class FakeCluster
     }
 
     /// <summary>Does one item of a session, once.</summary>
-    public NextItemReply Do(ulong session, ulong lowest, NextItem item)
+    public NextItemReply ApplyItem(ulong session, ulong lowestPending, NextItem item)
     {
         lock (_lock)
         {
-            if (!_sessions.TryGetValue(session, out var answers))
+            if (!_sessions.TryGetValue(session, out var responses))
             {
-                return Problem(item, StatusCode.FailedPrecondition, "session-unknown");
+                return CreateErrorReply(item, StatusCode.FailedPrecondition, "session-unknown");
             }
 
             Assert.True(
-                item.Number >= lowest && item.Number - lowest < 1024,
-                $"The number {item.Number} is outside the window from {lowest} on."
+                item.Number >= lowestPending && item.Number - lowestPending < 1024,
+                $"The number {item.Number} is outside the window from {lowestPending} on."
             );
-            if (answers.TryGetValue(item.Number, out var known))
+            if (responses.TryGetValue(item.Number, out var storedResponse))
             {
-                return known;
+                return storedResponse;
             }
 
-            var sequence = Of(item.Name);
+            var sequence = FindSequence(item.Name);
             if (sequence is null && item.MustExist)
             {
-                return answers[item.Number] = Problem(item, StatusCode.NotFound, "unknown-sequence");
+                return responses[item.Number] = CreateErrorReply(item, StatusCode.NotFound, "unknown-sequence");
             }
 
             sequence ??= _sequences[item.Name] = new Sequence
@@ -106,7 +106,7 @@ internal sealed class FakeCluster
             };
             var first = sequence.Last + sequence.Step;
             sequence.Last += Math.Max(item.Count, 1) * sequence.Step;
-            return answers[item.Number] = new NextItemReply
+            return responses[item.Number] = new NextItemReply
             {
                 Number = item.Number,
                 First = first,
@@ -117,21 +117,21 @@ internal sealed class FakeCluster
     }
 
     /// <summary>Does a write of a session, once.</summary>
-    public T Write<T>(SessionRequest request, Func<T> write)
+    public T ApplyWrite<T>(SessionRequest request, Func<T> write)
     {
         lock (_lock)
         {
-            if (!_sessions.TryGetValue(request.SessionId, out var answers))
+            if (!_sessions.TryGetValue(request.SessionId, out var responses))
             {
-                throw Failure(StatusCode.FailedPrecondition, "session-unknown");
+                throw CreateRpcException(StatusCode.FailedPrecondition, "session-unknown");
             }
 
-            Assert.True(answers.TryAdd(request.Number, new NextItemReply()), "A write was done twice.");
+            Assert.True(responses.TryAdd(request.Number, new NextItemReply()), "A write was done twice.");
             return write();
         }
     }
 
-    public Sequence? Of(string name)
+    public Sequence? FindSequence(string name)
     {
         lock (_lock)
         {
@@ -139,7 +139,7 @@ internal sealed class FakeCluster
         }
     }
 
-    public Sequence Create(CreateRequest request) =>
+    public Sequence CreateSequence(CreateRequest request) =>
         _sequences[request.Name] = new Sequence
         {
             Name = request.Name,
@@ -159,23 +159,23 @@ internal sealed class FakeCluster
         return sequence;
     }
 
-    public bool Remove(string name) => _sequences.Remove(name);
+    public bool RemoveSequence(string name) => _sequences.Remove(name);
 
-    public IEnumerable<Sequence> List(string after)
+    public IEnumerable<Sequence> ListSequences(string after)
     {
         lock (_lock)
         {
             return
             [
                 .. _sequences
-                    .Values.Where(each => string.CompareOrdinal(each.Name, after) > 0)
-                    .OrderBy(each => each.Name, StringComparer.Ordinal)
+                    .Values.Where(sequence => string.CompareOrdinal(sequence.Name, after) > 0)
+                    .OrderBy(sequence => sequence.Name, StringComparer.Ordinal)
                     .Take(1000),
             ];
         }
     }
 
-    public static NextItemReply Problem(NextItem item, StatusCode code, string reason) =>
+    public static NextItemReply CreateErrorReply(NextItem item, StatusCode code, string reason) =>
         new()
         {
             Number = item.Number,
@@ -184,7 +184,7 @@ internal sealed class FakeCluster
             Reason = reason,
         };
 
-    public static RpcException Failure(StatusCode code, string reason) =>
+    public static RpcException CreateRpcException(StatusCode code, string reason) =>
         new(
             new Status(code, string.Create(CultureInfo.InvariantCulture, $"Said by the test: {reason}.")),
             new Metadata { { "ordo-reason", reason } }

@@ -12,25 +12,25 @@ using Ordo.Protocol.V1;
 namespace Ordo.Client.Tests.Members;
 
 /// <summary>What a member does with one item.</summary>
-internal enum Treatment
+internal enum ItemBehavior
 {
     /// <summary>Does it and answers.</summary>
-    Do,
+    Apply,
 
     /// <summary>Does it and says nothing.</summary>
-    DoSilently,
+    ApplyWithoutReply,
 
     /// <summary>Neither does it nor says anything.</summary>
-    Ignore,
+    Drop,
 
     /// <summary>Refuses it as not done.</summary>
-    Refuse,
+    ReplyUnavailable,
 
     /// <summary>Does it, and says that it does not know.</summary>
-    DoAndDoubt,
+    ApplyAndReplyOutcomeUnknown,
 
     /// <summary>Does it, and cuts the connection before the answer.</summary>
-    DoAndBreak,
+    ApplyAndDisconnect,
 }
 
 /// <summary>A member on a port of its own that treats items as a test says.</summary>
@@ -38,11 +38,11 @@ internal sealed class FakeMember : IAsyncDisposable
 {
     private readonly FakeCluster _cluster;
     private readonly int _id;
-    private readonly ConcurrentDictionary<string, ConnectionContext> _open = new();
+    private readonly ConcurrentDictionary<string, ConnectionContext> _openConnections = new();
     private WebApplication? _app;
-    private int _connections;
-    private int _streams;
-    private int _calls;
+    private int _totalConnectionCount;
+    private int _openStreamCount;
+    private int _activeCallCount;
 
     private FakeMember(FakeCluster cluster, int id)
     {
@@ -57,47 +57,47 @@ internal sealed class FakeMember : IAsyncDisposable
     public string Address => $"127.0.0.1:{Port}";
 
     /// <summary>What becomes of an item.</summary>
-    public Func<NextItem, Treatment> Treat { get; set; } = _ => Treatment.Do;
+    public Func<NextItem, ItemBehavior> BehaviorSelector { get; set; } = _ => ItemBehavior.Apply;
 
     /// <summary>Fails calls with one answer; null does them.</summary>
-    public Func<string, RpcException?> FailCall { get; set; } = _ => null;
+    public Func<string, RpcException?> CallErrorSelector { get; set; } = _ => null;
 
     /// <summary>
     /// Answers an item in the test's own words, after it was treated; null for those of the treatment.
     /// </summary>
-    public Func<NextItem, NextItemReply?> Word { get; set; } = _ => null;
+    public Func<NextItem, NextItemReply?> ReplyOverride { get; set; } = _ => null;
 
     /// <summary>Lets calls wait, except for streams.</summary>
-    public Func<string, Task> Hold { get; set; } = _ => Task.CompletedTask;
+    public Func<string, Task> BeforeCall { get; set; } = _ => Task.CompletedTask;
 
     /// <summary>Told of each call that came, except for streams.</summary>
-    public Action<string> SawCall { get; set; } = _ => { };
+    public Action<string> OnCallReceived { get; set; } = _ => { };
 
     /// <summary>Told of each item that came.</summary>
-    public Action<NextItem> Saw { get; set; } = _ => { };
+    public Action<NextItem> OnItemReceived { get; set; } = _ => { };
 
     /// <summary>The items of each frame that came.</summary>
-    public List<int> Frames { get; } = [];
+    public List<int> FrameItemCounts { get; } = [];
 
     /// <summary>Whether it tells of the other members.</summary>
-    public bool TellsMembers { get; set; } = true;
+    public bool AdvertisesPeers { get; set; } = true;
 
     /// <summary>Connections that were made to it.</summary>
-    public int Connections => Volatile.Read(ref _connections);
+    public int TotalConnectionCount => Volatile.Read(ref _totalConnectionCount);
 
     /// <summary>Connections that are open.</summary>
-    public int OpenConnections => _open.Count;
+    public int OpenConnectionCount => _openConnections.Count;
 
     /// <summary>Streams that are open.</summary>
-    public int OpenStreams => Volatile.Read(ref _streams);
+    public int OpenStreamCount => Volatile.Read(ref _openStreamCount);
 
     /// <summary>Calls that are under way, except for streams.</summary>
-    public int OpenCalls => Volatile.Read(ref _calls);
+    public int ActiveCallCount => Volatile.Read(ref _activeCallCount);
 
     public static Task<FakeMember> StartAsync(FakeCluster cluster, int id = 1, int? port = null) =>
         TestSetup.RetryAsync(async () =>
         {
-            var member = new FakeMember(cluster, id) { Port = port ?? FreePorts.Tcp() };
+            var member = new FakeMember(cluster, id) { Port = port ?? FreePorts.AllocateTcp() };
             try
             {
                 await member.ListenAsync();
@@ -121,17 +121,20 @@ internal sealed class FakeMember : IAsyncDisposable
                 listen.Use(next =>
                     async connection =>
                     {
-                        Interlocked.Increment(ref _connections);
-                        _open.TryAdd(connection.ConnectionId, connection);
+                        Interlocked.Increment(ref _totalConnectionCount);
+                        _openConnections.TryAdd(connection.ConnectionId, connection);
                         await next(connection);
-                        _open.TryRemove(connection.ConnectionId, out _);
+                        _openConnections.TryRemove(connection.ConnectionId, out _);
                     }
                 );
             }));
-        builder.Services.AddSingleton(new ClusterFace(this)).AddSingleton(new SequencesFace(this)).AddGrpc();
+        builder
+            .Services.AddSingleton(new FakeClusterService(this))
+            .AddSingleton(new FakeSequencesService(this))
+            .AddGrpc();
         var app = builder.Build();
-        app.MapGrpcService<ClusterFace>();
-        app.MapGrpcService<SequencesFace>();
+        app.MapGrpcService<FakeClusterService>();
+        app.MapGrpcService<FakeSequencesService>();
         try
         {
             await app.StartAsync();
@@ -150,17 +153,17 @@ internal sealed class FakeMember : IAsyncDisposable
     {
         if (Interlocked.Exchange(ref _app, null) is { } app)
         {
-            using var now = new CancellationTokenSource();
-            await now.CancelAsync();
-            await app.StopAsync(now.Token);
+            using var noGracePeriod = new CancellationTokenSource();
+            await noGracePeriod.CancelAsync();
+            await app.StopAsync(noGracePeriod.Token);
             await app.DisposeAsync();
         }
     }
 
     /// <summary>Breaks all connections, and goes on listening.</summary>
-    public void BreakConnections()
+    public void AbortConnections()
     {
-        foreach (var connection in _open.Values)
+        foreach (var connection in _openConnections.Values)
         {
             connection.Abort();
         }
@@ -168,19 +171,19 @@ internal sealed class FakeMember : IAsyncDisposable
 
     public async ValueTask DisposeAsync() => await StopAsync();
 
-    private async Task<T> Answer<T>(ServerCallContext call, Func<T> answer)
+    private async Task<T> HandleCallAsync<T>(ServerCallContext call, Func<T> createReply)
     {
         var method = call.Method[(call.Method.LastIndexOf('/') + 1)..];
-        Interlocked.Increment(ref _calls);
+        Interlocked.Increment(ref _activeCallCount);
         try
         {
-            SawCall(method);
-            await Hold(method).WaitAsync(call.CancellationToken);
-            return FailCall(method) is { } failure ? throw failure : answer();
+            OnCallReceived(method);
+            await BeforeCall(method).WaitAsync(call.CancellationToken);
+            return CallErrorSelector(method) is { } failure ? throw failure : createReply();
         }
         finally
         {
-            Interlocked.Decrement(ref _calls);
+            Interlocked.Decrement(ref _activeCallCount);
         }
     }
 
@@ -190,11 +193,11 @@ internal sealed class FakeMember : IAsyncDisposable
             AnsweredBy = (uint)_id,
             Leader = 1,
             Term = 7,
-            ClusterId = _cluster.IsFormed ? _cluster.Id.ToString() : "",
+            ClusterId = _cluster.IsBootstrapped ? _cluster.Id.ToString() : "",
             Members =
             {
                 _cluster
-                    .Members.Where(member => TellsMembers || member == this)
+                    .Members.Where(member => AdvertisesPeers || member == this)
                     .Select(member => new Member
                     {
                         Id = (uint)member._id,
@@ -211,97 +214,108 @@ internal sealed class FakeMember : IAsyncDisposable
         ServerCallContext call
     )
     {
-        Interlocked.Increment(ref _streams);
+        Interlocked.Increment(ref _openStreamCount);
         try
         {
             while (await requests.MoveNext())
             {
                 var frame = requests.Current;
-                var answers = new NextReplyFrame();
-                lock (Frames)
+                var replyFrame = new NextReplyFrame();
+                lock (FrameItemCounts)
                 {
-                    Frames.Add(frame.Items.Count);
+                    FrameItemCounts.Add(frame.Items.Count);
                 }
 
                 foreach (var item in frame.Items)
                 {
-                    if (Do(frame, item, call) is { } answer)
+                    if (HandleItem(frame, item, call) is { } reply)
                     {
-                        answers.Items.Add(answer);
+                        replyFrame.Items.Add(reply);
                     }
                 }
 
-                await replies.WriteAsync(answers);
+                await replies.WriteAsync(replyFrame);
             }
         }
         finally
         {
-            Interlocked.Decrement(ref _streams);
+            Interlocked.Decrement(ref _openStreamCount);
         }
     }
 
-    private NextItemReply? Do(NextFrame frame, NextItem item, ServerCallContext call)
+    private NextItemReply? HandleItem(NextFrame frame, NextItem item, ServerCallContext call)
     {
-        var treatment = Treat(item);
-        var done = treatment is Treatment.Ignore or Treatment.Refuse
+        var behavior = BehaviorSelector(item);
+        var reply = behavior is ItemBehavior.Drop or ItemBehavior.ReplyUnavailable
             ? null
-            : _cluster.Do(frame.SessionId, frame.LowestAwaited, item);
-        if (treatment == Treatment.DoAndBreak)
+            : _cluster.ApplyItem(frame.SessionId, frame.LowestAwaited, item);
+        if (behavior == ItemBehavior.ApplyAndDisconnect)
         {
             call.GetHttpContext().Abort();
         }
 
-        Saw(item);
-        return Word(item)
-            ?? treatment switch
+        OnItemReceived(item);
+        return ReplyOverride(item)
+            ?? behavior switch
             {
-                Treatment.Do => done,
-                Treatment.Refuse => FakeCluster.Problem(item, StatusCode.Unavailable, "not-done"),
-                Treatment.DoAndDoubt => FakeCluster.Problem(item, StatusCode.DeadlineExceeded, "unknown"),
+                ItemBehavior.Apply => reply,
+                ItemBehavior.ReplyUnavailable => FakeCluster.CreateErrorReply(item, StatusCode.Unavailable, "not-done"),
+                ItemBehavior.ApplyAndReplyOutcomeUnknown => FakeCluster.CreateErrorReply(
+                    item,
+                    StatusCode.DeadlineExceeded,
+                    "unknown"
+                ),
                 _ => null,
             };
     }
 
-    private sealed class ClusterFace(FakeMember member) : Cluster.ClusterBase
+    private sealed class FakeClusterService(FakeMember member) : Cluster.ClusterBase
     {
         public override Task<DescribeReply> Describe(DescribeRequest request, ServerCallContext context) =>
-            member.Answer(context, member.Describe);
+            member.HandleCallAsync(context, member.Describe);
     }
 
-    private sealed class SequencesFace(FakeMember member) : Sequences.SequencesBase
+    private sealed class FakeSequencesService(FakeMember member) : Sequences.SequencesBase
     {
         private readonly FakeCluster _cluster = member._cluster;
 
         public override Task<OpenSessionReply> OpenSession(OpenSessionRequest request, ServerCallContext context) =>
-            member.Answer(context, () => new OpenSessionReply { SessionId = _cluster.OpenSession() });
+            member.HandleCallAsync(context, () => new OpenSessionReply { SessionId = _cluster.OpenSession() });
 
         public override Task<CloseSessionReply> CloseSession(CloseSessionRequest request, ServerCallContext context) =>
-            member.Answer(context, () =>
+            member.HandleCallAsync(context, () =>
                 _cluster.EndSession(request.SessionId)
                     ? new CloseSessionReply()
-                    : throw FakeCluster.Failure(StatusCode.NotFound, "session-unknown")
+                    : throw FakeCluster.CreateRpcException(StatusCode.NotFound, "session-unknown")
             );
 
         public override Task<Sequence> Create(CreateRequest request, ServerCallContext context) =>
-            member.Answer(context, () => _cluster.Write(request.Session, () => _cluster.Create(request)));
+            member.HandleCallAsync(context, () =>
+                _cluster.ApplyWrite(request.Session, () => _cluster.CreateSequence(request))
+            );
 
         public override Task<Sequence> SetKeyRetention(SetKeyRetentionRequest request, ServerCallContext context) =>
-            member.Answer(context, () =>
-                _cluster.Write(request.Session, () => _cluster.SetKeyRetention(request)) ?? throw Unknown()
+            member.HandleCallAsync(context, () =>
+                _cluster.ApplyWrite(request.Session, () => _cluster.SetKeyRetention(request))
+                ?? throw CreateNotFoundException()
             );
 
         public override Task<RemoveReply> Remove(RemoveRequest request, ServerCallContext context) =>
-            member.Answer(context, () =>
-                _cluster.Write(request.Session, () =>
-                    _cluster.Remove(request.Name) ? new RemoveReply() : throw Unknown()
+            member.HandleCallAsync(context, () =>
+                _cluster.ApplyWrite(request.Session, () =>
+                    _cluster.RemoveSequence(request.Name) ? new RemoveReply() : throw CreateNotFoundException()
                 )
             );
 
         public override Task<Sequence> Get(GetRequest request, ServerCallContext context) =>
-            member.Answer(context, () => _cluster.Of(request.Name) ?? throw Unknown());
+            member.HandleCallAsync(context, () =>
+                _cluster.FindSequence(request.Name) ?? throw CreateNotFoundException()
+            );
 
         public override Task<ListReply> List(ListRequest request, ServerCallContext context) =>
-            member.Answer(context, () => new ListReply { Sequences = { _cluster.List(request.After) } });
+            member.HandleCallAsync(context, () =>
+                new ListReply { Sequences = { _cluster.ListSequences(request.After) } }
+            );
 
         public override Task NextStream(
             IAsyncStreamReader<NextFrame> requestStream,
@@ -309,6 +323,7 @@ internal sealed class FakeMember : IAsyncDisposable
             ServerCallContext context
         ) => member.NextStreamAsync(requestStream, responseStream, context);
 
-        private static RpcException Unknown() => FakeCluster.Failure(StatusCode.NotFound, "unknown-sequence");
+        private static RpcException CreateNotFoundException() =>
+            FakeCluster.CreateRpcException(StatusCode.NotFound, "unknown-sequence");
     }
 }

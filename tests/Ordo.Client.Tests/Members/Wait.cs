@@ -4,19 +4,19 @@ namespace Ordo.Client.Tests.Members;
 internal static class Wait
 {
     /// <summary>How often it is looked at: seldom enough to leave the processor to whoever is waited for.</summary>
-    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(2);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(2);
 
     /// <summary>How long what should take a moment may take: far above what a loaded machine needs.</summary>
-    public static readonly TimeSpan Limit = TimeSpan.FromSeconds(30);
+    public static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(30);
 
     /// <summary>Waits until it is so, half a minute at most.</summary>
-    public static async Task UntilAsync(Func<bool> isSo)
+    public static async Task UntilAsync(Func<bool> condition)
     {
-        using var bound = new CancellationTokenSource(Limit);
-        using var looks = new PeriodicTimer(Interval);
-        while (!isSo())
+        using var timeout = new CancellationTokenSource(DefaultTimeout);
+        using var timer = new PeriodicTimer(PollInterval);
+        while (!condition())
         {
-            await looks.WaitForNextTickAsync(bound.Token);
+            await timer.WaitForNextTickAsync(timeout.Token);
         }
     }
 }

@@ -11,16 +11,16 @@ internal static class ReadmeSamples
     {
         #region Quick start
         await using var client = new OrdoClient(new OrdoClientOptions { Endpoints = ["127.0.0.1:7410"] });
-        var orders = client.Sequence("orders");
+        var orders = client.GetSequence("orders");
 
         long id = await orders.NextAsync();
         IdRange block = await orders.NextAsync(100); // these hundred follow each other
-        long invoice = await orders.NextAsync(key: "invoice-2026-0042"); // the same key, the same id: from any process, for 7 days
+        long invoice = await orders.NextAsync(idempotencyKey: "invoice-2026-0042"); // the same key, the same id: from any process, for 7 days
         #endregion
         Assert.NotEqual(id + block.First, invoice);
     }
 
-    public static void Services(WebApplicationBuilder builder)
+    public static void RegisterClient(WebApplicationBuilder builder)
     {
         #region Dependency injection
         builder.Services.AddOrdoClient();
@@ -29,16 +29,16 @@ internal static class ReadmeSamples
     }
 
     #region In a service
-    public sealed class Invoices(IOrdoClient ordo)
+    public sealed class InvoiceService(IOrdoClient ordo)
     {
-        private readonly ISequence _numbers = ordo.Sequence("invoices", mustExist: true);
+        private readonly ISequence _numbers = ordo.GetSequence("invoices", mustExist: true);
 
-        public async Task<long> NumberOfAsync(string order, CancellationToken cancellation) =>
-            await _numbers.NextAsync(key: order, cancellation);
+        public async Task<long> GetInvoiceNumberAsync(string orderId, CancellationToken cancellationToken) =>
+            await _numbers.NextAsync(idempotencyKey: orderId, cancellationToken);
     }
     #endregion
 
-    public static void Keyed(WebApplicationBuilder builder)
+    public static void RegisterKeyedClients(WebApplicationBuilder builder)
     {
         #region Several clusters
         builder.Services.AddKeyedOrdoClient("eu").AddKeyedOrdoClient("us");
@@ -47,83 +47,87 @@ internal static class ReadmeSamples
     }
 
     #region By key of the service
-    public sealed class Orders([FromKeyedServices("eu")] IOrdoClient ordo)
+    public sealed class OrderService([FromKeyedServices("eu")] IOrdoClient ordo)
     {
-        public ValueTask<long> NextAsync(CancellationToken cancellation) =>
-            ordo.Sequence("orders").NextAsync(cancellation);
+        public ValueTask<long> NextAsync(CancellationToken cancellationToken) =>
+            ordo.GetSequence("orders").NextAsync(cancellationToken);
     }
     #endregion
 
-    public static async Task<long?> FailuresAsync(ISequence orders, string order)
+    public static async Task<long?> HandleFailuresAsync(ISequence orders, string orderId)
     {
         #region Failures
         try
         {
-            return await orders.NextAsync(key: order);
+            return await orders.NextAsync(idempotencyKey: orderId);
         }
-        catch (OrdoRefusedException refused) when (refused.Refusal == OrdoRefusal.Exhausted)
+        catch (OrdoRejectedException rejected) when (rejected.ErrorCode == OrdoErrorCode.SequenceExhausted)
         {
             throw; // Nothing happened, and asking again changes nothing.
         }
-        catch (OrdoNotDoneException)
+        catch (OrdoUnavailableException)
         {
             return null; // Nothing happened: ask again when you like.
         }
-        catch (OrdoUnknownException)
+        catch (OrdoOutcomeUnknownException)
         {
             return null; // It may have happened: ask again with the same key, and get what the first request got.
         }
         #endregion
     }
 
-    public static async Task CancellationAsync(ISequence orders, Action<IdRange> keep, CancellationToken cancellation)
+    public static async Task HandleCancellationAsync(
+        ISequence orders,
+        Action<IdRange> saveUnusedIds,
+        CancellationToken cancellationToken
+    )
     {
         #region Cancellation
         try
         {
-            await orders.NextAsync(10, cancellationToken: cancellation);
+            await orders.NextAsync(10, cancellationToken: cancellationToken);
         }
         catch (OrdoCanceledException canceled) // The request had left.
         {
-            IdRange nobodys = await canceled.Outcome; // or OrdoNotDoneException, or OrdoUnknownException
-            keep(nobodys);
+            IdRange unusedIds = await canceled.Outcome; // or OrdoNotDoneException, or OrdoUnknownException
+            saveUnusedIds(unusedIds);
         }
         catch (OperationCanceledException) // It had not: no id was taken.
         { }
         #endregion
     }
 
-    public static async Task ReadsAsync(IOrdoClient client)
+    public static async Task CreateAndReadSequenceAsync(IOrdoClient client)
     {
         #region Creating and reading
-        var tickets = client.Sequence("tickets");
+        var tickets = client.GetSequence("tickets");
         await tickets.CreateAsync(start: 1000, step: 10, keyRetention: TimeSpan.FromDays(30));
 
-        SequenceInfo? now = await tickets.GetAsync(); // covers everything acknowledged before
-        SequenceInfo? here = await tickets.GetAsync(ReadLevel.Local); // what one member has, at once
-        IdRange? got = await tickets.GetKeyAsync("ticket-17"); // null: nobody used that key
+        SequenceInfo? latest = await tickets.GetAsync(); // covers everything acknowledged before
+        SequenceInfo? local = await tickets.GetAsync(ReadLevel.Local); // what one member has, at once
+        IdRange? issued = await tickets.GetByIdempotencyKeyAsync("ticket-17"); // null: nobody used that key
         await foreach (var sequence in client.ListSequencesAsync())
         {
-            Console.WriteLine($"{sequence.Name}: {sequence.Last}");
+            Console.WriteLine($"{sequence.Name}: {sequence.LastId}");
         }
         #endregion
-        Assert.Equal((990L, 990L, null), (now!.Last, here!.Last, got));
+        Assert.Equal((990L, 990L, null), (latest!.LastId, local!.LastId, issued));
     }
 
 #pragma warning disable CA2016 // Shown short: the token ends the reading.
-    public static async Task MessagesAsync(
+    public static async Task PublishAndReadAsync(
         IOrdoClient client,
-        byte[] bread,
-        byte[] butter,
-        CancellationToken cancellation
+        byte[] firstPayload,
+        byte[] secondPayload,
+        CancellationToken cancellationToken
     )
     {
         #region Messages
-        var prices = client.Topic("prices");
+        var prices = client.GetTopic("prices");
         long offset = await prices.PublishAsync("EUR 1.08"); // 1, 2, 3 … without a gap
-        await prices.PublishAsync([new(bread), new(butter)], key: "delivery-17"); // all or none, one behind the other, once
+        await prices.PublishAsync([new(firstPayload), new(secondPayload)], idempotencyKey: "delivery-17"); // all or none, one behind the other, once
 
-        await foreach (var message in prices.ReadAsync(cancellationToken: cancellation)) // from the first that is kept; then live
+        await foreach (var message in prices.ReadAsync(cancellationToken: cancellationToken)) // from the first that is kept; then live
         {
             Console.WriteLine($"{message.Offset} {message.Text}");
         }
@@ -132,55 +136,60 @@ internal static class ReadmeSamples
     }
 #pragma warning restore CA2016
 
-    public static async Task ReaderAsync(ITopic prices, Func<TopicMessage, Task> bill, CancellationToken cancellation)
+    public static async Task ReadAsConsumerAsync(
+        ITopic prices,
+        Func<TopicMessage, Task> processMessage,
+        CancellationToken cancellationToken
+    )
     {
         #region Messages, read under a name
-        await foreach (var message in prices.ReadAsync(@as: "billing", cancellation)) // goes on where a reader of this name left off, in any process
+        await foreach (var message in prices.ReadAsync(consumer: "billing", cancellationToken)) // goes on where a reader of this name left off, in any process
         {
-            await bill(message); // done with when the next one is asked for: after a crash the last messages may come again
+            await processMessage(message); // done with when the next one is asked for: after a crash the last messages may come again
         }
         #endregion
     }
 
-    public static async Task OwnPlaceAsync(
+    public static async Task ReadWithStoredCursorAsync(
         ITopic prices,
         DbConnection database,
-        Func<Task<TopicPlace>> loadPlace,
-        Func<TopicMessage, DbTransaction, Task> bill,
-        Func<TopicPlace, DbTransaction, Task> savePlace,
-        CancellationToken cancellation
+        Func<Task<TopicCursor>> loadCursor,
+        Func<TopicMessage, DbTransaction, Task> processMessage,
+        Func<TopicCursor, DbTransaction, Task> saveCursor,
+        CancellationToken cancellationToken
     )
     {
         #region Messages, and a place kept in a database
-        await foreach (var message in prices.ReadAsync(from: await loadPlace(), cancellation)) // new TopicPlace() at first
+        await foreach (var message in prices.ReadAsync(from: await loadCursor(), cancellationToken)) // new TopicPlace() at first
         {
-            await using var transaction = await database.BeginTransactionAsync(cancellation);
-            await bill(message, transaction);
-            await savePlace(message.Next, transaction); // two numbers: the next offset, and the topic's id
-            await transaction.CommitAsync(cancellation); // both, or neither
+            await using var transaction = await database.BeginTransactionAsync(cancellationToken);
+            await processMessage(message, transaction);
+            await saveCursor(message.NextCursor, transaction); // two numbers: the next offset, and the topic's id
+            await transaction.CommitAsync(cancellationToken); // both, or neither
         }
         #endregion
     }
 
     #region Your own state
-    public sealed record Counted(string Name, int By);
+    public sealed record Increment(string Name, int Amount);
 
-    public sealed class Counts : IReplicated<Counted, int>
+    public sealed class Counters : IReplicatedState<Increment, int>
     {
-        public Dictionary<string, int> All { get; } = [];
+        public Dictionary<string, int> Values { get; } = [];
 
-        public int Apply(Counted command) => All[command.Name] = All.GetValueOrDefault(command.Name) + command.By; // no clock, no chance, no I/O
+        public int Apply(Increment command) =>
+            Values[command.Name] = Values.GetValueOrDefault(command.Name) + command.Amount; // no clock, no chance, no I/O
     }
     #endregion
 
-    public static async Task ReplicaAsync(IOrdoClient client)
+    public static async Task JoinReplicaAsync(IOrdoClient client)
     {
         #region Your own state, joined
-        await using var counts = await client.Topic("counts").JoinAsync<Counts>(); // in a host: services.AddReplica<Counts>("counts")
-        int now = await counts.SubmitAsync(new Counted("visits", 1)); // applied in every process; gives back what applying it here returned
-        int seen = counts.Read(state => state.All["visits"]); // from this process's own memory
-        await counts.SyncAsync(); // and now it covers everything acknowledged anywhere before
+        await using var counters = await client.GetTopic("counts").JoinAsync<Counters>(); // in a host: services.AddReplica<Counts>("counts")
+        int newValue = await counters.SubmitAsync(new Increment("visits", 1)); // applied in every process; gives back what applying it here returned
+        int localValue = counters.Read(state => state.Values["visits"]); // from this process's own memory
+        await counters.SyncAsync(); // and now it covers everything acknowledged anywhere before
         #endregion
-        Assert.Equal((1, 1), (now, seen));
+        Assert.Equal((1, 1), (newValue, localValue));
     }
 }

@@ -13,36 +13,38 @@ public sealed partial class ReadmeTests
     /// How long a match may take, in ms of real time: far above what a loaded machine needs, it only ends one that
     /// would never end.
     /// </summary>
-    private const int MatchLimitMs = 60_000;
+    private const int RegexTimeoutMs = 60_000;
 
     private static readonly string Readme = File.ReadAllText(
         Path.Combine(Repository.Root, "src", "Ordo.Client", "README.md")
     );
 
     [Fact]
-    public void Every_block_of_code_is_one_that_was_compiled()
+    public void Code_blocks_match_the_compiled_samples()
     {
         var source = File.ReadAllText(
             Path.Combine(Repository.Root, "tests", "Ordo.Client.Tests", "Readme", "ReadmeSamples.cs")
         );
-        var compiled = Region().Matches(source).Select(region => Dedented(region.Groups["code"].Value));
-        var shown = Block().Matches(Readme).Select(block => block.Groups["code"].Value);
-        Assert.Equal(compiled, shown);
+        var compiled = RegionRegex().Matches(source).Select(region => Dedent(region.Groups["code"].Value));
+        var documented = CodeBlockRegex().Matches(Readme).Select(block => block.Groups["code"].Value);
+        Assert.Equal(compiled, documented);
     }
 
     [Fact]
-    public void The_table_of_options_names_each_with_its_default()
+    public void Options_table_lists_every_option_with_its_default()
     {
         var defaults = new OrdoClientOptions();
         var options = typeof(OrdoClientOptions)
             .GetProperties()
-            .Select(option => (option.Name, Shown(option.GetValue(defaults))));
-        var table = OptionRow().Matches(Readme).Select(row => (row.Groups["name"].Value, row.Groups["value"].Value));
+            .Select(option => (option.Name, FormatDefault(option.GetValue(defaults))));
+        var table = OptionRowRegex()
+            .Matches(Readme)
+            .Select(row => (row.Groups["name"].Value, row.Groups["value"].Value));
         Assert.Equal(options, table);
     }
 
     [Fact]
-    public void Every_exception_of_the_library_is_explained()
+    public void Every_public_exception_is_documented()
     {
         var exceptions = typeof(OrdoClient)
             .Assembly.GetExportedTypes()
@@ -53,19 +55,22 @@ public sealed partial class ReadmeTests
     }
 
     [Fact]
-    public async Task The_samples_that_ask_a_cluster_get_their_answers()
+    public async Task Samples_run_against_a_fake_cluster()
     {
-        await using var world = await World.StartAsync();
-        var orders = world.Client.Sequence("orders");
+        await using var harness = await ClientHarness.StartAsync();
+        var orders = harness.Client.GetSequence("orders");
 
-        Assert.Equal(1, await ReadmeSamples.FailuresAsync(orders, "order-4711"));
-        Assert.Equal(2, await new ReadmeSamples.Orders(world.Client).NextAsync(TestContext.Current.CancellationToken));
-        await ReadmeSamples.CancellationAsync(
+        Assert.Equal(1, await ReadmeSamples.HandleFailuresAsync(orders, "order-4711"));
+        Assert.Equal(
+            2,
+            await new ReadmeSamples.OrderService(harness.Client).NextAsync(TestContext.Current.CancellationToken)
+        );
+        await ReadmeSamples.HandleCancellationAsync(
             orders,
             _ => Assert.Fail("Nothing was asked for."),
             new CancellationToken(canceled: true)
         );
-        await ReadmeSamples.CancellationAsync(
+        await ReadmeSamples.HandleCancellationAsync(
             orders,
             _ => Assert.Fail("Nobody cancelled."),
             TestContext.Current.CancellationToken
@@ -73,7 +78,7 @@ public sealed partial class ReadmeTests
         Assert.Equal(13, await orders.NextAsync(TestContext.Current.CancellationToken));
     }
 
-    private static string Shown(object? value) =>
+    private static string FormatDefault(object? value) =>
         value switch
         {
             TimeSpan time => $"{time.TotalSeconds} s",
@@ -81,7 +86,7 @@ public sealed partial class ReadmeTests
             _ => value?.ToString() ?? "none",
         };
 
-    private static string Dedented(string code)
+    private static string Dedent(string code)
     {
         var lines = code.Split('\n');
         var indent = lines.Where(line => line.Trim().Length > 0).Min(line => line.Length - line.TrimStart().Length);
@@ -91,21 +96,21 @@ public sealed partial class ReadmeTests
     [GeneratedRegex(
         @"^ *#region [^\n]*\n(?<code>.*?)^ *#endregion$",
         RegexOptions.Multiline | RegexOptions.Singleline | RegexOptions.ExplicitCapture,
-        MatchLimitMs
+        RegexTimeoutMs
     )]
-    private static partial Regex Region();
+    private static partial Regex RegionRegex();
 
     [GeneratedRegex(
         @"^```csharp\n(?<code>.*?)^```$",
         RegexOptions.Multiline | RegexOptions.Singleline | RegexOptions.ExplicitCapture,
-        MatchLimitMs
+        RegexTimeoutMs
     )]
-    private static partial Regex Block();
+    private static partial Regex CodeBlockRegex();
 
     [GeneratedRegex(
         @"^\| `Ordo:(?<name>\w+)` \| (?<value>[^|]+) \|",
         RegexOptions.Multiline | RegexOptions.ExplicitCapture,
-        MatchLimitMs
+        RegexTimeoutMs
     )]
-    private static partial Regex OptionRow();
+    private static partial Regex OptionRowRegex();
 }

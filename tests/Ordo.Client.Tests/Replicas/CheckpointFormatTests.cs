@@ -15,10 +15,10 @@ public sealed class CheckpointFormatTests
     [Fact]
     public void Fields_and_properties_of_every_accessibility_are_restored()
     {
-        var state = new Derived();
-        state.Change();
-        Assert.NotEqual(new Derived().ToString(), state.ToString());
-        Assert.Equal(state.ToString(), Restore(state).ToString());
+        var state = new DerivedState();
+        state.Mutate();
+        Assert.NotEqual(new DerivedState().ToString(), state.ToString());
+        Assert.Equal(state.ToString(), RoundTrip(state).ToString());
     }
 
     [Fact]
@@ -39,12 +39,12 @@ public sealed class CheckpointFormatTests
             },
             .. new object[] { (1, "a"), Tuple.Create(1), KeyValuePair.Create(1, 2L), new Point(1, 2) },
         ];
-        Assert.Equal(values, RestoreValue(values));
-        Assert.Equal((5, null), RestoreValue<(int?, Point?)>((5, null)));
-        Assert.Equal(new Point(1, 2), RestoreValue<Point?>(new Point(1, 2)));
-        Assert.Equal([1, 2], RestoreValue(new byte[] { 1, 2 }));
-        Assert.Equal("ab", RestoreValue(new StringBuilder("a").Append('b')).ToString());
-        Assert.Equal("{ \"a\": 1 }", RestoreValue(JsonElement.Parse("{ \"a\": 1 }")).GetRawText());
+        Assert.Equal(values, RoundTripValue(values));
+        Assert.Equal((5, null), RoundTripValue<(int?, Point?)>((5, null)));
+        Assert.Equal(new Point(1, 2), RoundTripValue<Point?>(new Point(1, 2)));
+        Assert.Equal([1, 2], RoundTripValue(new byte[] { 1, 2 }));
+        Assert.Equal("ab", RoundTripValue(new StringBuilder("a").Append('b')).ToString());
+        Assert.Equal("{ \"a\": 1 }", RoundTripValue(JsonElement.Parse("{ \"a\": 1 }")).GetRawText());
     }
 
     [Fact]
@@ -72,14 +72,14 @@ public sealed class CheckpointFormatTests
             ImmutableHashSet.Create(items),
             ImmutableSortedSet.Create(items),
         ];
-        Assert.All(collections.Zip(RestoreValue(collections)), pair =>
+        Assert.All(collections.Zip(RoundTripValue(collections)), pair =>
         {
             Assert.IsType(pair.First.GetType(), pair.Second);
             Assert.Equal(pair.First.ToList(), pair.Second.ToList());
         });
         Assert.Equal(
             6,
-            RestoreValue(
+            RoundTripValue(
                 new[,]
                 {
                     { 1, 2, 3 },
@@ -87,7 +87,7 @@ public sealed class CheckpointFormatTests
                 }
             )[1, 2]
         );
-        Assert.True(RestoreValue(default(ImmutableArray<int>)).IsDefault);
+        Assert.True(RoundTripValue(default(ImmutableArray<int>)).IsDefault);
     }
 
     [Fact]
@@ -95,38 +95,38 @@ public sealed class CheckpointFormatTests
     {
         var queue = new PriorityQueue<int, int>(Enumerable.Range(0, 50).Select(item => (item, item % 3)));
         queue.Dequeue();
-        var restored = RestoreValue(queue);
+        var restored = RoundTripValue(queue);
         Assert.All(Enumerable.Range(0, 49), _ => Assert.Equal(queue.Dequeue(), restored.Dequeue()));
     }
 
     [Fact]
     public void Comparers_are_restored()
     {
-        var byCase = StringComparer.OrdinalIgnoreCase;
-        var source = new Dictionary<string, int>(byCase) { ["a"] = 1, ["b"] = 2 };
+        var ignoreCase = StringComparer.OrdinalIgnoreCase;
+        var source = new Dictionary<string, int>(ignoreCase) { ["a"] = 1, ["b"] = 2 };
         IReadOnlyDictionary<string, int>[] maps =
         [
             source,
             source.AsReadOnly(),
-            source.ToImmutableDictionary(byCase),
-            source.ToImmutableSortedDictionary(byCase),
-            new ConcurrentDictionary<string, int>(source, byCase),
-            new OrderedDictionary<string, int>(source, byCase),
-            new SortedDictionary<string, int>(source, byCase),
-            new SortedList<string, int>(source, byCase),
+            source.ToImmutableDictionary(ignoreCase),
+            source.ToImmutableSortedDictionary(ignoreCase),
+            new ConcurrentDictionary<string, int>(source, ignoreCase),
+            new OrderedDictionary<string, int>(source, ignoreCase),
+            new SortedDictionary<string, int>(source, ignoreCase),
+            new SortedList<string, int>(source, ignoreCase),
         ];
-        Assert.All(RestoreValue(maps), map => Assert.Equal(2, map["B"]));
-        Assert.Equal([3, 2, 1], RestoreValue(new SortedSet<int>([1, 2, 3], new Direction(-1))).ToList());
-        Assert.Equal(1, RestoreValue(new Dictionary<(string, int), int> { [("a", 2)] = 1 })[("a", 2)]);
-        Assert.Contains(null, RestoreValue(new HashSet<string?> { "a", null }));
+        Assert.All(RoundTripValue(maps), map => Assert.Equal(2, map["B"]));
+        Assert.Equal([3, 2, 1], RoundTripValue(new SortedSet<int>([1, 2, 3], new SignedComparer(-1))).ToList());
+        Assert.Equal(1, RoundTripValue(new Dictionary<(string, int), int> { [("a", 2)] = 1 })[("a", 2)]);
+        Assert.Contains(null, RoundTripValue(new HashSet<string?> { "a", null }));
     }
 
     [Fact]
     public void Derived_types_and_constants_are_restored()
     {
-        var restored = RestoreValue<List<Figure>>([new Circle(2), new Labeled<int>(3)]);
-        Assert.Equal([new Circle(2), new Labeled<int>(3)], restored);
-        Assert.Same(Status.Open, RestoreValue(Status.Open));
+        var restored = RoundTripValue<List<Shape>>([new Circle(2), new LabeledShape<int>(3)]);
+        Assert.Equal([new Circle(2), new LabeledShape<int>(3)], restored);
+        Assert.Same(Status.Open, RoundTripValue(Status.Open));
     }
 
     [Fact]
@@ -139,7 +139,7 @@ public sealed class CheckpointFormatTests
             node.Neighbors.Add(next);
         }
 
-        var restored = RestoreValue(nodes);
+        var restored = RoundTripValue(nodes);
         Assert.Same(restored[0], restored[^1].Next);
         Assert.Contains(restored[501], restored[500].Neighbors);
     }
@@ -147,9 +147,9 @@ public sealed class CheckpointFormatTests
     [Fact]
     public void Excluded_and_new_fields_get_their_initial_values()
     {
-        var restored = Restore(new WithCache { Count = 2, Cache = () => 9 });
+        var restored = RoundTrip(new StateWithCache { Count = 2, Cache = () => 9 });
         Assert.Equal((2, 1), (restored.Count, restored.Cache()));
-        Assert.Equal(5, Decode<WithCache>("{}").Count);
+        Assert.Equal(5, Decode<StateWithCache>("{}").Count);
     }
 
     [Theory]
@@ -185,10 +185,10 @@ public sealed class CheckpointFormatTests
         AssertRejected<Box<IServiceProvider>>(".Value");
         AssertRejected<Box<Lazy<int>>>(".Value");
         AssertRejected<Box<nint>>(".Value");
-        AssertRejected<Box<Buffer>>(".Value", "inline");
-        AssertRejected<Box<Bag>>(".Value", "derives from a collection");
+        AssertRejected<Box<InlineBuffer>>(".Value", "inline");
+        AssertRejected<Box<DerivedList>>(".Value", "derives from a collection");
         AssertRejected<Box<IJob>>("Job.Run");
-        AssertRejected<WithLambdaComparer>("WithLambdaComparer.Sorted");
+        AssertRejected<StateWithLambdaComparer>("WithLambdaComparer.Sorted");
     }
 
     [Fact]
@@ -197,7 +197,7 @@ public sealed class CheckpointFormatTests
         object[] values = [Enumerable.Range(1, 3).Where(item => item > 1), new Action(() => { }), Node.Sentinel];
         Assert.All(values, value =>
         {
-            var failure = Assert.Throws<NotSupportedException>(() => RestoreValue<(object, Node?)>((value, null)));
+            var failure = Assert.Throws<NotSupportedException>(() => RoundTripValue<(object, Node?)>((value, null)));
             Assert.Contains(".Value cannot be saved", failure.Message, StringComparison.Ordinal);
         });
     }
@@ -206,12 +206,15 @@ public sealed class CheckpointFormatTests
     public void Verification_finds_what_comparing_json_would_miss()
     {
         var shared = new List<int>();
-        AssertLost(new Dictionary<string, int>(StringComparer.OrdinalIgnoreCase), "has a different comparer");
-        AssertLost<List<int>[]>([shared, shared], "does not share");
-        AssertLost(new Stack<int>([1, 2]), "has a different value");
-        AssertLost<object>(1, "has a different value");
-        AssertLost<Base>(new Derived(), "has type Base instead of Derived");
-        AssertLost(new GetOnly { All = { 1 } }, "GetOnly.All has 0 items instead of 1");
+        AssertDataLossDetected(
+            new Dictionary<string, int>(StringComparer.OrdinalIgnoreCase),
+            "has a different comparer"
+        );
+        AssertDataLossDetected<List<int>[]>([shared, shared], "does not share");
+        AssertDataLossDetected(new Stack<int>([1, 2]), "has a different value");
+        AssertDataLossDetected<object>(1, "has a different value");
+        AssertDataLossDetected<BaseState>(new DerivedState(), "has type Base instead of Derived");
+        AssertDataLossDetected(new GetOnlyState { Items = { 1 } }, "GetOnly.All has 0 items instead of 1");
     }
 
     [Fact]
@@ -236,22 +239,24 @@ public sealed class CheckpointFormatTests
     [Fact]
     public void A_command_whose_json_loses_data_is_rejected()
     {
-        var json = new ReplicaOptions().Json;
+        var json = new ReplicaOptions().JsonOptions;
         var failure = Assert.Throws<ArgumentException>(() =>
-            CommandsOf<Handler<GetOnly>>.Find().Write(new GetOnly { All = { 1 } }, json)
+            CommandDispatcher<NoOpState<GetOnlyState>>.Create().Serialize(new GetOnlyState { Items = { 1 } }, json)
         );
         Assert.Contains("GetOnly.All", failure.Message, StringComparison.Ordinal);
-        Assert.Throws<ArgumentException>(() => CommandsOf<Handler<Base>>.Find().Write<Base>(new Derived(), json));
+        Assert.Throws<ArgumentException>(() =>
+            CommandDispatcher<NoOpState<BaseState>>.Create().Serialize<BaseState>(new DerivedState(), json)
+        );
 
         var order = new Order([1, 2], ("a", 1), 5, new byte[] { 1, 2, 3 }.AsMemory(1)) { Note = "local" };
-        Assert.NotEmpty(CommandsOf<Handler<Order>>.Find().Write(order, json));
+        Assert.NotEmpty(CommandDispatcher<NoOpState<Order>>.Create().Serialize(order, json));
     }
 
-    private static T Restore<T>(T state)
+    private static T RoundTrip<T>(T state)
         where T : class, new() =>
         new CheckpointFormat<T>(null).Decode(new CheckpointFormat<T>(null).Encode(state, [])).State;
 
-    private static T RestoreValue<T>(T value) => Restore(new Box<T> { Value = value }).Value;
+    private static T RoundTripValue<T>(T value) => RoundTrip(new Box<T> { Value = value }).Value;
 
     private static T Decode<T>(string json)
         where T : class, new() => new CheckpointFormat<T>(null).Decode(Encoding.UTF8.GetBytes($"[]\n[{json}]")).State;
@@ -263,14 +268,14 @@ public sealed class CheckpointFormatTests
         Assert.All(parts, part => Assert.Contains(part, failure.Message, StringComparison.Ordinal));
     }
 
-    private static void AssertLost<T>(T value, string reason)
+    private static void AssertDataLossDetected<T>(T value, string reason)
     {
-        var format = new CheckpointFormat<Box<T>>(new PlainJson<Box<T>>());
+        var format = new CheckpointFormat<Box<T>>(new PlainJsonSerializer<Box<T>>());
         var failure = Assert.Throws<NotSupportedException>(() => format.Encode(new Box<T> { Value = value }, []));
         Assert.Contains(reason, failure.Message, StringComparison.Ordinal);
     }
 
-    private sealed class PlainJson<T> : IReplicaSerializer<T>
+    private sealed class PlainJsonSerializer<T> : IReplicaSerializer<T>
         where T : class
     {
         public byte[] Serialize(T state) => JsonSerializer.SerializeToUtf8Bytes(state);
@@ -283,21 +288,21 @@ public sealed class CheckpointFormatTests
         public T Value { get; init; } = default!;
     }
 
-    private sealed class Handler<TCommand> : IReplicated<TCommand, int>
+    private sealed class NoOpState<TCommand> : IReplicatedState<TCommand, int>
     {
         public int Apply(TCommand command) => 0;
     }
 
-    private class Base
+    private class BaseState
     {
         private int _count;
 
-        public virtual void Change() => _count += 1;
+        public virtual void Mutate() => _count += 1;
 
         public override string ToString() => $"{_count}";
     }
 
-    private sealed class Derived : Base
+    private sealed class DerivedState : BaseState
     {
         private readonly List<int> _prefilled = [1, 2, 3];
         private readonly Lock _gate = new();
@@ -310,11 +315,11 @@ public sealed class CheckpointFormatTests
         [JsonIgnore]
         public Counter Nested { get; } = new(0);
 
-        public override void Change()
+        public override void Mutate()
         {
             lock (_gate)
             {
-                base.Change();
+                base.Mutate();
                 _count += 2;
                 _prefilled.Remove(2);
                 GetOnly.Add(4);
@@ -336,12 +341,12 @@ public sealed class CheckpointFormatTests
         public override string ToString() => $"{value}";
     }
 
-    private sealed class GetOnly
+    private sealed class GetOnlyState
     {
-        public HashSet<int> All { get; } = [];
+        public HashSet<int> Items { get; } = [];
     }
 
-    private sealed class WithCache
+    private sealed class StateWithCache
     {
         public int Count { get; init; } = 5;
 
@@ -349,12 +354,12 @@ public sealed class CheckpointFormatTests
         public Func<int> Cache { get; init; } = () => 1;
     }
 
-    private sealed class WithLambdaComparer
+    private sealed class StateWithLambdaComparer
     {
         public SortedSet<int> Sorted { get; } = new(Comparer<int>.Create((x, y) => y - x));
     }
 
-    private sealed class Direction(int sign) : Comparer<int>
+    private sealed class SignedComparer(int sign) : Comparer<int>
     {
         public override int Compare(int x, int y) => sign * x.CompareTo(y);
     }
@@ -375,17 +380,17 @@ public sealed class CheckpointFormatTests
         public string Name { get; } = name;
     }
 
-    private sealed class Bag : List<int>;
+    private sealed class DerivedList : List<int>;
 
     private interface IJob;
 
     private sealed record Job(Action Run) : IJob;
 
-    private abstract record Figure;
+    private abstract record Shape;
 
-    private sealed record Circle(int Radius) : Figure;
+    private sealed record Circle(int Radius) : Shape;
 
-    private sealed record Labeled<T>(T Label) : Figure;
+    private sealed record LabeledShape<T>(T Label) : Shape;
 
     private sealed record Order(IReadOnlyList<int> Items, (string, int) Pair, object Extra, Memory<byte> Bytes)
     {
@@ -396,7 +401,7 @@ public sealed class CheckpointFormatTests
     private readonly record struct Point(int X, int Y);
 
     [InlineArray(4)]
-    private struct Buffer
+    private struct InlineBuffer
     {
         private int _first;
     }

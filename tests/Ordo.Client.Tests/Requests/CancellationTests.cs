@@ -6,88 +6,90 @@ namespace Ordo.Client.Tests.Requests;
 public sealed class CancellationTests
 {
     [Fact]
-    public async Task Cancelled_before_it_left_nothing_is_given()
+    public async Task Canceling_before_send_throws_a_plain_cancellation()
     {
-        await using var world = await World.StartAsync();
-        await world.Members[0].StopAsync();
-        using var cancel = new CancellationTokenSource();
-        var call = world.Client.Sequence("orders").NextAsync(cancel.Token).AsTask();
-        await cancel.CancelAsync();
-        var cancelled = await Assert.ThrowsAnyAsync<OperationCanceledException>(() => call);
-        Assert.IsNotType<OrdoCanceledException>(cancelled);
-        Assert.Equal(cancel.Token, cancelled.CancellationToken);
+        await using var harness = await ClientHarness.StartAsync();
+        await harness.Members[0].StopAsync();
+        using var cancellationSource = new CancellationTokenSource();
+        var call = harness.Client.GetSequence("orders").NextAsync(cancellationSource.Token).AsTask();
+        await cancellationSource.CancelAsync();
+        var canceled = await Assert.ThrowsAnyAsync<OperationCanceledException>(() => call);
+        Assert.IsNotType<OrdoCanceledException>(canceled);
+        Assert.Equal(cancellationSource.Token, canceled.CancellationToken);
         await Assert.ThrowsAnyAsync<OperationCanceledException>(async () =>
-            await world.Client.Sequence("orders").NextAsync(cancel.Token)
+            await harness.Client.GetSequence("orders").NextAsync(cancellationSource.Token)
         );
     }
 
     [Fact]
-    public async Task Cancelled_after_it_left_the_ids_are_told_by_the_exception()
+    public async Task Canceling_after_send_reports_the_IDs_through_the_exception()
     {
-        await using var world = await World.StartAsync(configure: options => options.StallTimeout = World.SoonStalled);
-        var reached = new TaskCompletionSource();
-        world.Members[0].Treat = _ => Treatment.DoSilently;
-        world.Members[0].Saw = _ => reached.TrySetResult();
-        using var cancel = new CancellationTokenSource();
-        var orders = world.Client.Sequence("orders");
-        var call = orders.NextAsync(3, cancel.Token).AsTask();
-        await reached.Task.WaitAsync(Wait.Limit);
-        await cancel.CancelAsync();
-        var cancelled = await Assert.ThrowsAsync<OrdoCanceledException>(() => call);
-        Assert.Equal(cancel.Token, cancelled.CancellationToken);
-        Assert.False(cancelled.Outcome.IsCompleted);
-        world.Members[0].Treat = _ => Treatment.Do;
-        var outcome = await cancelled.Outcome;
+        await using var harness = await ClientHarness.StartAsync(configure: options =>
+            options.StallTimeout = ClientHarness.ShortStallTimeout
+        );
+        var received = new TaskCompletionSource();
+        harness.Members[0].BehaviorSelector = _ => ItemBehavior.ApplyWithoutReply;
+        harness.Members[0].OnItemReceived = _ => received.TrySetResult();
+        using var cancellationSource = new CancellationTokenSource();
+        var orders = harness.Client.GetSequence("orders");
+        var call = orders.NextAsync(3, cancellationSource.Token).AsTask();
+        await received.Task.WaitAsync(Wait.DefaultTimeout);
+        await cancellationSource.CancelAsync();
+        var canceled = await Assert.ThrowsAsync<OrdoCanceledException>(() => call);
+        Assert.Equal(cancellationSource.Token, canceled.CancellationToken);
+        Assert.False(canceled.Outcome.IsCompleted);
+        harness.Members[0].BehaviorSelector = _ => ItemBehavior.Apply;
+        var outcome = await canceled.Outcome;
         Assert.Equal((1, 3), (outcome.First, outcome.Last));
         Assert.Equal(4, await orders.NextAsync().AsTask());
     }
 
     [Fact]
-    public async Task The_outcome_of_what_was_cancelled_may_be_unknown()
+    public async Task Canceled_request_can_have_an_unknown_outcome()
     {
-        await using var world = await World.StartAsync();
-        var reached = new TaskCompletionSource();
-        world.Members[0].Treat = _ => Treatment.Ignore;
-        world.Members[0].Saw = _ => reached.TrySetResult();
-        using var cancel = new CancellationTokenSource();
-        var call = world.Client.Sequence("orders").NextAsync(cancel.Token).AsTask();
-        await reached.Task.WaitAsync(Wait.Limit);
-        await cancel.CancelAsync();
-        var cancelled = await Assert.ThrowsAsync<OrdoCanceledException>(() => call);
-        world.Clock.Skip(World.Long);
-        await Assert.ThrowsAsync<OrdoUnknownException>(() => cancelled.Outcome);
+        await using var harness = await ClientHarness.StartAsync();
+        var received = new TaskCompletionSource();
+        harness.Members[0].BehaviorSelector = _ => ItemBehavior.Drop;
+        harness.Members[0].OnItemReceived = _ => received.TrySetResult();
+        using var cancellationSource = new CancellationTokenSource();
+        var call = harness.Client.GetSequence("orders").NextAsync(cancellationSource.Token).AsTask();
+        await received.Task.WaitAsync(Wait.DefaultTimeout);
+        await cancellationSource.CancelAsync();
+        var canceled = await Assert.ThrowsAsync<OrdoCanceledException>(() => call);
+        harness.Clock.Advance(ClientHarness.LongTimeout);
+        await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() => canceled.Outcome);
     }
 
     [Fact]
-    public async Task Whatever_is_cancelled_when_no_id_is_lost_track_of()
+    public async Task Every_issued_ID_is_reported_under_random_cancellation()
     {
         var random = new Random(TestSeed.Get());
-        await using var world = await World.StartAsync(members: 2);
-        var orders = world.Client.Sequence("orders");
-        var known = new List<long>();
-        var (abandoned, never) = (0, 0);
-        var connects = new TaskCompletionSource();
-        Array.ForEach([.. world.Members], member => member.Hold = _ => connects.Task);
+        await using var harness = await ClientHarness.StartAsync(members: 2);
+        var orders = harness.Client.GetSequence("orders");
+        var reportedIds = new List<long>();
+        var (canceledAfterSend, canceledBeforeSend) = (0, 0);
+        var connectGate = new TaskCompletionSource();
+        Array.ForEach([.. harness.Members], member => member.BeforeCall = _ => connectGate.Task);
         for (var round = 0; round < 40; round++)
         {
-            using var cancel = new CancellationTokenSource();
+            using var cancellationSource = new CancellationTokenSource();
             var allStarted = new TaskCompletionSource();
             if (round == 1)
             {
                 // Cancel when every call observes the token, and an item is done but not yet answered.
-                foreach (var member in world.Members)
+                foreach (var member in harness.Members)
                 {
-                    member.Saw = _ =>
+                    member.OnItemReceived = _ =>
                     {
-                        allStarted.Task.Wait(Wait.Limit);
-                        cancel.Cancel();
+                        allStarted.Task.Wait(Wait.DefaultTimeout);
+                        cancellationSource.Cancel();
                     };
                 }
             }
 
             var calls = Enumerable
                 .Range(0, 25)
-                .Select(i => orders.NextAsync(i % 2 == 0 ? cancel.Token : CancellationToken.None).AsTask())
+                .Select(i => orders.NextAsync(i % 2 == 0 ? cancellationSource.Token : CancellationToken.None).AsTask())
                 .ToList();
             allStarted.SetResult();
             for (var spin = round == 1 ? 0 : random.Next(2000); spin > 0; spin--)
@@ -97,49 +99,55 @@ public sealed class CancellationTests
 
             if (round != 1)
             {
-                await cancel.CancelAsync();
+                await cancellationSource.CancelAsync();
             }
 
-            connects.TrySetResult(); // In the first round nothing has left before.
+            connectGate.TrySetResult(); // In the first round nothing has left before.
             foreach (var call in calls)
             {
                 try
                 {
-                    known.Add(await call);
+                    reportedIds.Add(await call);
                 }
-                catch (OrdoCanceledException cancelled)
+                catch (OrdoCanceledException canceled)
                 {
-                    known.Add((await cancelled.Outcome).First);
-                    abandoned++;
+                    reportedIds.Add((await canceled.Outcome).First);
+                    canceledAfterSend++;
                 }
                 catch (OperationCanceledException)
                 {
-                    never++; // None was given.
+                    canceledBeforeSend++; // None was given.
                 }
             }
 
-            Array.ForEach([.. world.Members], member => member.Saw = _ => { });
+            Array.ForEach([.. harness.Members], member => member.OnItemReceived = _ => { });
         }
 
-        Assert.True(abandoned > 0 && never >= 13, $"{abandoned} cancelled after they had left, {never} before.");
-        Assert.Equal(Enumerable.Range(1, (int)world.Cluster.Given("orders")).Select(id => (long)id), known.Order());
+        Assert.True(
+            canceledAfterSend > 0 && canceledBeforeSend >= 13,
+            $"{canceledAfterSend} cancelled after they had left, {canceledBeforeSend} before."
+        );
+        Assert.Equal(
+            Enumerable.Range(1, (int)harness.Cluster.GetIssuedCount("orders")).Select(id => (long)id),
+            reportedIds.Order()
+        );
     }
 
     [Fact]
-    public async Task Reads_and_writes_are_cancelled_while_they_wait()
+    public async Task Waiting_reads_and_writes_can_be_canceled()
     {
-        await using var world = await World.StartAsync();
-        await world.Members[0].StopAsync();
-        using var cancel = new CancellationTokenSource();
-        var orders = world.Client.Sequence("orders");
+        await using var harness = await ClientHarness.StartAsync();
+        await harness.Members[0].StopAsync();
+        using var cancellationSource = new CancellationTokenSource();
+        var orders = harness.Client.GetSequence("orders");
         Task[] calls =
         [
-            world.Client.DescribeClusterAsync(cancel.Token),
-            orders.GetAsync(cancellationToken: cancel.Token),
-            orders.CreateAsync(cancellationToken: cancel.Token),
-            orders.RemoveAsync(cancel.Token),
+            harness.Client.DescribeClusterAsync(cancellationSource.Token),
+            orders.GetAsync(cancellationToken: cancellationSource.Token),
+            orders.CreateAsync(cancellationToken: cancellationSource.Token),
+            orders.RemoveAsync(cancellationSource.Token),
         ];
-        await cancel.CancelAsync();
+        await cancellationSource.CancelAsync();
         foreach (var call in calls)
         {
             await Assert.ThrowsAnyAsync<OperationCanceledException>(() => call);

@@ -14,7 +14,7 @@ public sealed class IdRangeTests
         new[] { long.MaxValue - 1, long.MaxValue },
         "9223372036854775806-9223372036854775807"
     )]
-    public void It_goes_from_the_first_to_the_last_id(long first, long last, long step, long[] ids, string text)
+    public void Enumerates_IDs_from_first_to_last(long first, long last, long step, long[] ids, string text)
     {
         var range = new IdRange(first, last, step);
         Assert.Equal(ids, range.ToArray());
@@ -23,5 +23,5 @@ public sealed class IdRangeTests
     }
 
     [Fact]
-    public void The_default_one_has_none() => Assert.Empty(default(IdRange));
+    public void Default_range_is_empty() => Assert.Empty(default(IdRange));
 }

@@ -9,14 +9,14 @@ public sealed class RequestWindowTests
     private readonly RequestWindow _window = new();
 
     [Fact]
-    public void Numbers_count_from_one_and_the_lowest_awaited_follows_the_answers()
+    public void Numbers_start_at_one_and_the_lowest_pending_number_advances()
     {
-        var requests = Add(4);
-        Assert.Equal([1ul, 2, 3, 4], requests.Select(request => request.Number));
+        var requests = AddRequests(4);
+        Assert.Equal([1ul, 2, 3, 4], requests.Select(request => request.RequestNumber));
         Assert.True(_window.Remove(requests[1]));
-        Assert.Equal(1ul, _window.Lowest);
+        Assert.Equal(1ul, _window.LowestPendingNumber);
         Assert.True(_window.Remove(requests[0]));
-        Assert.Equal((3ul, 5ul, 2), (_window.Lowest, _window.Next, _window.Count));
+        Assert.Equal((3ul, 5ul, 2), (_window.LowestPendingNumber, _window.NextNumber, _window.Count));
         Assert.False(_window.Remove(requests[0]));
         Assert.Null(_window.Find(2));
         Assert.Same(requests[2], _window.Find(3));
@@ -24,47 +24,47 @@ public sealed class RequestWindowTests
     }
 
     [Fact]
-    public void One_request_that_is_never_answered_keeps_its_place_and_bounds_the_numbers()
+    public void Oldest_pending_request_limits_the_window()
     {
-        var first = Add(1)[0];
-        foreach (var request in Add(RequestWindow.Size - 1))
+        var first = AddRequests(1)[0];
+        foreach (var request in AddRequests(RequestWindow.Size - 1))
         {
             _window.Remove(request);
         }
 
-        Assert.False(_window.HasRoom);
-        Assert.Throws<InvalidOperationException>(() => Add(1));
+        Assert.False(_window.HasCapacity);
+        Assert.Throws<InvalidOperationException>(() => AddRequests(1));
         _window.Remove(first);
-        Assert.True(_window.HasRoom);
-        Assert.Equal(_window.Next, _window.Lowest);
+        Assert.True(_window.HasCapacity);
+        Assert.Equal(_window.NextNumber, _window.LowestPendingNumber);
     }
 
     [Fact]
-    public void Any_order_of_answers_leaves_the_window_as_a_plain_set_would_be()
+    public void Random_adds_and_removes_match_a_reference_model()
     {
         var random = new Random(TestSeed.Get());
-        var waiting = new SortedDictionary<ulong, PendingNext>();
+        var pending = new SortedDictionary<ulong, PendingRequest>();
         for (var step = 0; step < 20_000; step++)
         {
-            if (waiting.Count > 0 && (!_window.HasRoom || random.Next(2) == 0))
+            if (pending.Count > 0 && (!_window.HasCapacity || random.Next(2) == 0))
             {
-                var number = waiting.Keys.ElementAt(random.Next(Math.Min(waiting.Count, 20)));
-                Assert.True(_window.Remove(waiting[number]));
-                waiting.Remove(number);
+                var number = pending.Keys.ElementAt(random.Next(Math.Min(pending.Count, 20)));
+                Assert.True(_window.Remove(pending[number]));
+                pending.Remove(number);
             }
             else
             {
-                var request = Add(1)[0];
-                waiting.Add(request.Number, request);
+                var request = AddRequests(1)[0];
+                pending.Add(request.RequestNumber, request);
             }
 
-            Assert.Equal(waiting.Count, _window.Count);
-            Assert.Equal(waiting.Count == 0 ? _window.Next : waiting.Keys.First(), _window.Lowest);
-            Assert.True(_window.Next - _window.Lowest <= RequestWindow.Size);
+            Assert.Equal(pending.Count, _window.Count);
+            Assert.Equal(pending.Count == 0 ? _window.NextNumber : pending.Keys.First(), _window.LowestPendingNumber);
+            Assert.True(_window.NextNumber - _window.LowestPendingNumber <= RequestWindow.Size);
         }
     }
 
-    private List<PendingNext> Add(int count)
+    private List<PendingRequest> AddRequests(int count)
     {
         var requests = Enumerable.Range(0, count).Select(_ => _pool.Rent()).ToList();
         requests.ForEach(_window.Add);

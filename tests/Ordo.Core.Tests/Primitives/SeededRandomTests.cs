@@ -3,22 +3,22 @@ namespace Ordo.Primitives.Tests;
 public sealed class SeededRandomTests
 {
     [Fact]
-    public void The_same_seed_gives_the_same_numbers()
+    public void Same_seed_produces_the_same_numbers()
     {
-        var one = new SeededRandom(42);
-        var two = new SeededRandom(42);
+        var first = new SeededRandom(42);
+        var second = new SeededRandom(42);
         Assert.Equal(
-            Enumerable.Range(0, 1000).Select(_ => one.NextBits()),
-            Enumerable.Range(0, 1000).Select(_ => two.NextBits())
+            Enumerable.Range(0, 1000).Select(_ => first.NextUInt64()),
+            Enumerable.Range(0, 1000).Select(_ => second.NextUInt64())
         );
     }
 
     [Fact]
-    public void Numbers_stay_within_their_bounds_and_reach_both_ends()
+    public void NextInRange_stays_within_and_reaches_both_bounds()
     {
         var random = new SeededRandom(1);
-        var drawn = Enumerable.Range(0, 10_000).Select(_ => random.Between(-2, 3)).ToHashSet();
-        Assert.Equal([-2, -1, 0, 1, 2, 3], drawn.Order());
-        Assert.All(Enumerable.Range(0, 1000), _ => Assert.InRange(random.Below(7), 0, 6));
+        var values = Enumerable.Range(0, 10_000).Select(_ => random.NextInRange(-2, 3)).ToHashSet();
+        Assert.Equal([-2, -1, 0, 1, 2, 3], values.Order());
+        Assert.All(Enumerable.Range(0, 1000), _ => Assert.InRange(random.Next(7), 0, 6));
     }
 }

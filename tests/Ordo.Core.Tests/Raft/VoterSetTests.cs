@@ -12,7 +12,8 @@ public sealed class VoterSetTests
     [InlineData(4, 3)]
     [InlineData(5, 3)]
     [InlineData(7, 4)]
-    public void A_majority_is_more_than_half(int count, int majority) => Assert.Equal(majority, Voters(count).Majority);
+    public void Quorum_is_more_than_half_of_the_voters(int count, int quorumSize) =>
+        Assert.Equal(quorumSize, CreateVoters(count).QuorumSize);
 
     [Theory]
     [InlineData(new long[] { 4 }, 4)]
@@ -20,24 +21,24 @@ public sealed class VoterSetTests
     [InlineData(new long[] { 9, 2, 5 }, 5)]
     [InlineData(new long[] { 9, 2, 5, 7 }, 5)]
     [InlineData(new long[] { 1, 1, 8, 8, 3 }, 3)]
-    public void The_value_reached_by_a_majority_is_the_one_that_so_many_have_at_least(long[] values, long reached)
+    public void Quorum_index_is_the_highest_index_reached_by_a_majority(long[] values, long expected)
     {
-        var voters = Voters(values.Length);
+        var voters = CreateVoters(values.Length);
         var copy = values.ToArray();
 
-        Assert.Equal(reached, voters.ReachedByMajority(values));
+        Assert.Equal(expected, voters.ComputeQuorumIndex(values));
         Assert.Equal(copy, values);
-        Assert.True(values.Count(v => v >= reached) >= voters.Majority);
+        Assert.True(values.Count(v => v >= expected) >= voters.QuorumSize);
     }
 
     [Fact]
-    public void The_places_are_in_the_order_of_the_numbers()
+    public void Voters_are_sorted_by_member_id()
     {
         var voters = new VoterSet([new MemberId(9), new MemberId(2), new MemberId(5)]);
 
-        Assert.Equal([2, 5, 9], Enumerable.Range(0, voters.Count).Select(place => voters[place].Value));
-        Assert.Equal(1, voters.PlaceOf(new MemberId(5)));
-        Assert.Equal(-1, voters.PlaceOf(new MemberId(3)));
+        Assert.Equal([2, 5, 9], Enumerable.Range(0, voters.Count).Select(index => voters[index].Value));
+        Assert.Equal(1, voters.IndexOf(new MemberId(5)));
+        Assert.Equal(-1, voters.IndexOf(new MemberId(3)));
     }
 
     [Theory]
@@ -45,16 +46,16 @@ public sealed class VoterSetTests
     [InlineData(1, 1)]
     [InlineData(0, 1)]
     [InlineData(1, 256)]
-    public void Nobody_twice_or_out_of_range(params int[] members) =>
+    public void Rejects_an_empty_set_and_duplicate_or_out_of_range_ids(params int[] members) =>
         Assert.Throws<ArgumentException>(() => new VoterSet(members.Select(m => new MemberId(m))));
 
-    private static VoterSet Voters(int count) => new(Enumerable.Range(1, count).Select(n => new MemberId(n)));
+    private static VoterSet CreateVoters(int count) => new(Enumerable.Range(1, count).Select(n => new MemberId(n)));
 
     [Fact]
-    public void Voters_stand_in_a_ring()
+    public void Ring_distance_wraps_around()
     {
         var set = new VoterSet([new(1), new(4), new(7)]);
-        Assert.Equal((1, 2), (set.DistanceOf(new(1), new(4)), set.DistanceOf(new(1), new(7))));
-        Assert.Equal((1, 2), (set.DistanceOf(new(7), new(1)), set.DistanceOf(new(4), new(1))));
+        Assert.Equal((1, 2), (set.GetRingDistance(new(1), new(4)), set.GetRingDistance(new(1), new(7))));
+        Assert.Equal((1, 2), (set.GetRingDistance(new(7), new(1)), set.GetRingDistance(new(4), new(1))));
     }
 }

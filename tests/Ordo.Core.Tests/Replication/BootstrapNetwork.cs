@@ -9,7 +9,7 @@ namespace Ordo.Replication.Tests;
 /// </summary>
 internal sealed class BootstrapNetwork
 {
-    private readonly Dictionary<int, Machine> _running = [];
+    private readonly Dictionary<int, Host> _runningHosts = [];
 
     /// <summary>Runs one step of a connection attempt, and returns the next step or null after the last.</summary>
     public delegate DialStep? DialStep();
@@ -17,77 +17,89 @@ internal sealed class BootstrapNetwork
     public long UnixMs { get; set; } = 1_800_000_000_000;
 
     /// <summary>The addresses on one side of a partition. Empty if there is none.</summary>
-    public HashSet<int> Isolated { get; } = [];
+    public HashSet<int> IsolatedAddresses { get; } = [];
 
     public bool IsSecure { get; init; }
 
-    public Machine this[int address] => _running[address];
+    public Host this[int address] => _runningHosts[address];
 
-    public IReadOnlyList<Machine> Running => [.. _running.Values.OrderBy(machine => machine.Address)];
+    public IReadOnlyList<Host> RunningHosts => [.. _runningHosts.Values.OrderBy(host => host.Address)];
 
-    public static MemberId[] Ids(IEnumerable<int> numbers) => [.. numbers.Select(number => new MemberId(number))];
+    public static MemberId[] ToMemberIds(IEnumerable<int> numbers) =>
+        [.. numbers.Select(number => new MemberId(number))];
 
     /// <summary>Starts a machine with an empty data directory, in place of whatever ran at its address.</summary>
-    public Machine StartEmpty(int address, IEnumerable<int> configured, string name = "", bool bootstrap = true)
+    public Host StartEmpty(
+        int address,
+        IEnumerable<int> configuredMembers,
+        string clusterName = "",
+        bool bootstrap = true
+    )
     {
-        var machine = new Machine(address, Ids(configured), name, bootstrap);
-        return Start(machine, new DirectoryIdentity(new MemberId(address), Guid.NewGuid(), Roster: null));
+        var host = new Host(address, ToMemberIds(configuredMembers), clusterName, bootstrap);
+        return Start(host, new DirectoryIdentity(new MemberId(address), Guid.NewGuid(), Configuration: null));
     }
 
     /// <summary>Starts a machine from the stored form of a data directory.</summary>
-    public Machine Start(Machine machine, DirectoryIdentity identity)
+    public Host Start(Host host, DirectoryIdentity identity)
     {
         var stored = new ByteWriter();
-        RosterCodec.Write(stored, identity);
-        machine.Formation = new Formation(
-            machine.Configured,
-            RosterCodec.TryRead(stored.Written)!,
-            machine.Bootstrap,
+        ClusterConfigurationCodec.Write(stored, identity);
+        host.BootstrapMachine = new BootstrapMachine(
+            host.ConfiguredMembers,
+            ClusterConfigurationCodec.TryRead(stored.WrittenSpan)!,
+            host.IsBootstrapEnabled,
             Guid.NewGuid(),
             IsSecure,
-            machine.Name,
-            listens: true
+            host.ClusterName,
+            waitForDiscovery: true
         );
-        _running[machine.Address] = machine;
-        OpenLog(machine);
-        return machine;
+        _runningHosts[host.Address] = host;
+        OpenLog(host);
+        return host;
     }
 
-    public Machine Restart(Machine machine) => Start(machine, machine.Formation.Identity);
+    public Host Restart(Host host) => Start(host, host.BootstrapMachine.Identity);
 
-    public Machine Stop(int address)
+    public Host Stop(int address)
     {
-        _running.Remove(address, out var machine);
-        return machine!;
+        _runningHosts.Remove(address, out var host);
+        return host!;
     }
 
-    /// <summary>Bootstraps the members 1 to <paramref name="original"/>, and then adds members one by one.</summary>
-    public Roster Grow(int original, int size, string name = "")
+    /// <summary>Bootstraps the members 1 to <paramref name="initialSize"/>, and then adds members one by one.</summary>
+    public ClusterConfiguration GrowCluster(int initialSize, int finalSize, string clusterName = "")
     {
-        var first = Enumerable.Range(1, original).ToList();
-        first.ForEach(address => StartEmpty(address, first, name));
+        var initialAddresses = Enumerable.Range(1, initialSize).ToList();
+        initialAddresses.ForEach(address => StartEmpty(address, initialAddresses, clusterName));
         Settle();
-        var roster = this[1].Formation.Identity.Roster!;
-        for (var address = original + 1; address <= size; address++)
+        var configuration = this[1].BootstrapMachine.Identity.Configuration!;
+        for (var address = initialSize + 1; address <= finalSize; address++)
         {
-            var mark = StartEmpty(address, Enumerable.Range(1, size), name).Formation.Identity.Mark;
-            roster = roster.With(new Seat(new MemberId(address, (int)roster.Version + 1), mark));
-            this[1].Formation.Follow(roster);
+            var directoryId = StartEmpty(
+                address,
+                Enumerable.Range(1, finalSize),
+                clusterName
+            ).BootstrapMachine.Identity.DirectoryId;
+            configuration = configuration.WithMember(
+                new MemberEntry(new MemberId(address, (int)configuration.Version + 1), directoryId)
+            );
+            this[1].BootstrapMachine.UpdateConfiguration(configuration);
             Settle();
         }
 
-        Assert.All(Running, machine => Assert.Equal(roster, machine.Formation.Identity.Roster));
+        Assert.All(RunningHosts, host => Assert.Equal(configuration, host.BootstrapMachine.Identity.Configuration));
         UnixMs += 60_000;
-        return roster;
+        return configuration;
     }
 
     /// <summary>Lets all machines dial, ends their discovery periods, and runs several more rounds.</summary>
     public void Settle()
     {
         DialAll();
-        foreach (var machine in Running)
+        foreach (var host in RunningHosts)
         {
-            EndListening(machine);
+            EndDiscovery(host);
         }
 
         for (var round = 0; round < 4; round++)
@@ -98,23 +110,23 @@ internal sealed class BootstrapNetwork
 
     public void DialAll()
     {
-        foreach (var machine in Running)
+        foreach (var host in RunningHosts)
         {
-            foreach (var peer in machine.Peers)
+            foreach (var peer in host.Peers)
             {
-                Dial(machine, peer);
+                Dial(host, peer);
             }
         }
     }
 
-    public void EndListening(Machine machine)
+    public void EndDiscovery(Host host)
     {
-        machine.Formation.EndListening();
-        OpenLog(machine);
+        host.BootstrapMachine.EndDiscovery();
+        OpenLog(host);
     }
 
     /// <summary>Runs a whole connection attempt, with nothing else happening in between.</summary>
-    public void Dial(Machine dialer, MemberId peer)
+    public void Dial(Host dialer, MemberId peer)
     {
         var step = BeginDial(dialer, peer);
         while (step is not null)
@@ -124,28 +136,31 @@ internal sealed class BootstrapNetwork
     }
 
     /// <summary>Starts a connection attempt. Its result and handshakes arrive when the caller runs the steps.</summary>
-    public DialStep? BeginDial(Machine dialer, MemberId peer)
+    public DialStep? BeginDial(Host dialer, MemberId peer)
     {
-        if (!_running.TryGetValue(peer.Value, out var listener) || !CanReach(dialer, listener))
+        if (!_runningHosts.TryGetValue(peer.Value, out var listener) || !CanReach(dialer, listener))
         {
             return () =>
             {
-                dialer.Formation.OnDialFailed(peer, isReachable: false);
+                dialer.BootstrapMachine.OnDialFailed(peer, isReachable: false);
                 OpenLog(dialer);
                 return null;
             };
         }
 
-        var request = HelloOf(dialer, peer);
+        var request = CreateHandshake(dialer, peer);
         return () =>
         {
-            var rejection = Receive(listener, request);
-            var response = HelloOf(listener, request.From) with { IsResponse = true };
+            var rejection = ReceiveHandshake(listener, request);
+            var response = CreateHandshake(listener, request.From) with { IsResponse = true };
             return () =>
             {
-                if (Receive(dialer, response) is null && rejection is null)
+                if (ReceiveHandshake(dialer, response) is null && rejection is null)
                 {
-                    listener.Notes = listener.Notes.With(request.From, dialer.Formation.Identity.Starts[^1]);
+                    listener.Metadata = listener.Metadata.WithPeerIncarnation(
+                        request.From,
+                        dialer.BootstrapMachine.Identity.Incarnations[^1]
+                    );
                 }
 
                 return null;
@@ -153,96 +168,104 @@ internal sealed class BootstrapNetwork
         };
     }
 
-    public Hello HelloOf(Machine machine, MemberId peer)
+    public Handshake CreateHandshake(Host host, MemberId peer)
     {
-        UpdateStatus(machine);
-        return machine.Formation.HelloTo(peer, machine.IsOpen ? machine.Notes.Of(peer) : null) with
+        UpdateStatus(host);
+        return host.BootstrapMachine.BeginHandshake(
+            peer,
+            host.IsLogOpen ? host.Metadata.GetPeerIncarnation(peer) : null
+        ) with
         {
             IsAuthenticated = IsSecure,
         };
     }
 
-    public Refusal? Receive(Machine machine, Hello hello)
+    public HandshakeRejection? ReceiveHandshake(Host host, Handshake handshake)
     {
-        UpdateStatus(machine);
-        var rejection = machine.Formation.Take(hello);
-        if (hello.IsOldCopy)
+        UpdateStatus(host);
+        var rejection = host.BootstrapMachine.HandleHandshake(handshake);
+        if (handshake.IsRolledBack)
         {
-            machine.Notes = machine.Notes.Without(hello.From);
+            host.Metadata = host.Metadata.WithUnknownIncarnation(handshake.From);
         }
 
-        OpenLog(machine);
+        OpenLog(host);
         return rejection;
     }
 
     /// <summary>Whether the machine is part of a quorum, and so issues numbers.</summary>
-    public bool Serves(Machine machine)
+    public bool IsServing(Host host)
     {
-        if (machine.State != FormationState.Formed)
+        if (host.State != BootstrapState.Bootstrapped)
         {
             return false;
         }
 
         // The members of a named cluster that lost their data have their former marks, but nobody talks to them.
-        var roster = machine.Formation.Identity.Roster!;
-        var present = _running.Values.Count(other =>
-            other.State == FormationState.Formed
-            && CanReach(machine, other)
-            && other.Formation.Identity.Roster!.Cluster == roster.Cluster
-            && roster.Of(other.Formation.Identity.Mark) is { Votes: true }
-            && !Forgot(machine, other)
-            && !Forgot(other, machine)
+        var configuration = host.BootstrapMachine.Identity.Configuration!;
+        var reachableVoters = _runningHosts.Values.Count(other =>
+            other.State == BootstrapState.Bootstrapped
+            && CanReach(host, other)
+            && other.BootstrapMachine.Identity.Configuration!.ClusterId == configuration.ClusterId
+            && configuration.FindByDirectoryId(other.BootstrapMachine.Identity.DirectoryId) is { IsVoter: true }
+            && !IsRolledBack(host, other)
+            && !IsRolledBack(other, host)
         );
-        return 2 * present > roster.Membership.Voters.Count;
+        return 2 * reachableVoters > configuration.Membership.Voters.Count;
     }
 
-    private static bool Forgot(Machine machine, Machine witness) =>
-        witness.Notes.Of(new MemberId(machine.Address)) is { Record: > 0 } remembered
-        && !machine.Formation.Identity.Starts.Contains(remembered);
+    private static bool IsRolledBack(Host host, Host peer) =>
+        peer.Metadata.GetPeerIncarnation(new MemberId(host.Address)) is { RecordNumber: > 0 } lastSeen
+        && !host.BootstrapMachine.Identity.Incarnations.Contains(lastSeen);
 
-    private bool CanReach(Machine one, Machine other) =>
-        Isolated.Contains(one.Address) == Isolated.Contains(other.Address);
+    private bool CanReach(Host from, Host to) =>
+        IsolatedAddresses.Contains(from.Address) == IsolatedAddresses.Contains(to.Address);
 
-    private void UpdateStatus(Machine machine)
+    private void UpdateStatus(Host host)
     {
-        var hasLeader = Serves(machine);
-        machine.HasLogEntries |= hasLeader;
-        var notes = machine.IsOpen ? machine.Notes : null;
-        machine.Formation.Status = new LocalStatus(UnixMs, hasLeader, notes, IsLogEmpty: !machine.HasLogEntries);
+        var hasLeader = IsServing(host);
+        host.HasLogEntries |= hasLeader;
+        var metadata = host.IsLogOpen ? host.Metadata : null;
+        host.BootstrapMachine.Status = new LocalStatus(UnixMs, hasLeader, metadata, IsLogEmpty: !host.HasLogEntries);
     }
 
-    private void OpenLog(Machine machine)
+    private void OpenLog(Host host)
     {
-        if (machine.State == FormationState.Formed && !machine.IsOpen)
+        if (host.State == BootstrapState.Bootstrapped && !host.IsLogOpen)
         {
             UnixMs++;
-            UpdateStatus(machine);
-            var identity = machine.Formation.Identity;
-            var boot = Incarnation.FirstBoot(identity.Id) + (ulong)UnixMs;
-            var start = new Incarnation(boot, Record: (ulong)identity.Starts.Count + 1);
-            machine.Formation.Opened(machine.Formation.IdentityFor(start));
+            UpdateStatus(host);
+            var identity = host.BootstrapMachine.Identity;
+            var incarnation = IncarnationRecord.GetBaseIncarnation(identity.Id) + (ulong)UnixMs;
+            var record = new IncarnationRecord(incarnation, RecordNumber: (ulong)identity.Incarnations.Count + 1);
+            host.BootstrapMachine.OnStorageOpened(host.BootstrapMachine.CreateIdentityForStart(record));
         }
     }
 
     /// <summary>A machine with its command line and its data directory.</summary>
-    internal sealed class Machine(int address, MemberId[] configured, string name = "", bool bootstrap = false)
+    internal sealed class Host(
+        int address,
+        MemberId[] configuredMembers,
+        string clusterName = "",
+        bool bootstrap = false
+    )
     {
         public int Address => address;
-        public MemberId[] Configured => configured;
-        public string Name => name;
-        public bool Bootstrap => bootstrap;
-        public Formation Formation { get; set; } = null!;
-        public MemberNotes Notes { get; set; } = MemberNotes.None;
+        public MemberId[] ConfiguredMembers => configuredMembers;
+        public string ClusterName => clusterName;
+        public bool IsBootstrapEnabled => bootstrap;
+        public BootstrapMachine BootstrapMachine { get; set; } = null!;
+        public MemberMetadata Metadata { get; set; } = MemberMetadata.Empty;
         public bool HasLogEntries { get; set; }
-        public FormationState State => Formation.State;
-        public bool IsOpen => Formation.FlushedRecord > 0;
+        public BootstrapState State => BootstrapMachine.State;
+        public bool IsLogOpen => BootstrapMachine.FlushedRecord > 0;
 
         /// <summary>The members that this machine dials.</summary>
         public List<MemberId> Peers =>
             [
-                .. (Formation.Identity.Roster?.Seats.Select(seat => seat.Id) ?? configured).Where(member =>
-                    member.Value != address
-                ),
+                .. (
+                    BootstrapMachine.Identity.Configuration?.Members.Select(entry => entry.Id) ?? configuredMembers
+                ).Where(member => member.Value != address),
             ];
     }
 }

@@ -13,384 +13,397 @@ public sealed class BootstrapTests
     /// without a partition. Handshakes, restarts and the ends of the discovery periods happen in random order.
     /// </summary>
     [Fact]
-    public void Members_that_lost_their_data_never_keep_a_second_cluster_running()
+    public void Wiped_members_never_keep_a_duplicate_cluster_running()
     {
-        foreach (var seed in TestSeed.Range(fixedCount: 300, variableCount: 20))
+        foreach (var seed in TestSeed.GetSeeds(fixedCount: 300, variableCount: 20))
         {
             var random = new SeededRandom(seed);
-            var network = new BootstrapNetwork { IsSecure = random.Chance(0.3) };
-            var original = 1 + random.Below(3);
-            var name = random.Chance(0.5) ? "orders" : "";
-            network.Grow(original, size: original + 2 + random.Below(3), name);
+            var network = new BootstrapNetwork { IsSecure = random.NextBool(0.3) };
+            var initialSize = 1 + random.Next(3);
+            var clusterName = random.NextBool(0.5) ? "orders" : "";
+            network.GrowCluster(initialSize, finalSize: initialSize + 2 + random.Next(3), clusterName);
 
-            var addresses = Enumerable.Range(1, original).ToList();
-            var survivors = network.Running.Skip(original).ToList();
-            var wiped = addresses.ConvertAll(address => network.StartEmpty(address, addresses, name));
-            var hadQuorum = survivors.All(network.Serves);
-            var isPartitioned = random.Chance(0.6);
-            network.Isolated.UnionWith(isPartitioned ? addresses : []);
+            var addresses = Enumerable.Range(1, initialSize).ToList();
+            var survivors = network.RunningHosts.Skip(initialSize).ToList();
+            var wiped = addresses.ConvertAll(address => network.StartEmpty(address, addresses, clusterName));
+            var hadQuorum = survivors.All(network.IsServing);
+            var isPartitioned = random.NextBool(0.6);
+            network.IsolatedAddresses.UnionWith(isPartitioned ? addresses : []);
 
             for (var step = 0; step < 100; step++)
             {
-                TakeRandomStep(network, random);
+                RunRandomStep(network, random);
                 Assert.True(
-                    isPartitioned || wiped.TrueForAll(machine => machine.Formation.Identity.Roster is null),
+                    isPartitioned || wiped.TrueForAll(host => host.BootstrapMachine.Identity.Configuration is null),
                     $"Seed {seed}: a member bootstrapped although its cluster could reach it."
                 );
             }
 
-            network.Isolated.Clear();
+            network.IsolatedAddresses.Clear();
             network.Settle();
-            Assert.False(wiped.Exists(network.Serves), $"Seed {seed}: the second cluster still serves.");
+            Assert.False(wiped.Exists(network.IsServing), $"Seed {seed}: the second cluster still serves.");
             Assert.True(
-                survivors.TrueForAll(machine =>
-                    machine.State == FormationState.Formed && network.Serves(machine) == hadQuorum
+                survivors.TrueForAll(host =>
+                    host.State == BootstrapState.Bootstrapped && network.IsServing(host) == hadQuorum
                 ),
                 $"Seed {seed}: the existing cluster was disturbed."
             );
 
-            network.Isolated.UnionWith(addresses);
-            wiped.ForEach(machine => network.Restart(machine));
+            network.IsolatedAddresses.UnionWith(addresses);
+            wiped.ForEach(host => network.Restart(host));
             network.Settle();
-            Assert.False(wiped.Exists(network.Serves), $"Seed {seed}: the second cluster serves after a restart.");
+            Assert.False(wiped.Exists(network.IsServing), $"Seed {seed}: the second cluster serves after a restart.");
         }
     }
 
     [Theory]
     [InlineData("")]
     [InlineData("orders")]
-    public void A_new_cluster_starts_only_after_every_member_has_listened(string name)
+    public void Bootstrap_waits_until_every_member_has_finished_discovery(string clusterName)
     {
-        int[] all = [1, 2, 3];
-        Array.ForEach(all, address => _network.StartEmpty(address, all, name));
-        _network.EndListening(_network[1]);
-        _network.EndListening(_network[2]);
+        int[] addresses = [1, 2, 3];
+        Array.ForEach(addresses, address => _network.StartEmpty(address, addresses, clusterName));
+        _network.EndDiscovery(_network[1]);
+        _network.EndDiscovery(_network[2]);
         _network.DialAll();
-        Assert.All(_network.Running, machine => Assert.Equal(FormationState.Forming, machine.State));
+        Assert.All(_network.RunningHosts, host => Assert.Equal(BootstrapState.Bootstrapping, host.State));
 
         _network.Settle();
-        Assert.All(_network.Running, machine => Assert.True(_network.Serves(machine)));
+        Assert.All(_network.RunningHosts, host => Assert.True(_network.IsServing(host)));
     }
 
     [Theory]
     [InlineData("")]
     [InlineData("orders")]
-    public void A_cluster_that_lists_only_one_of_the_new_members_prevents_the_bootstrap(string name)
+    public void Existing_cluster_that_lists_one_new_member_prevents_bootstrap(string clusterName)
     {
-        KeepOnly(_network.Grow(original: 1, size: 5), 3, 4, 5);
-        int[] all = [1, 2, 3];
-        Array.ForEach(all, address => _network.StartEmpty(address, all, name));
+        RemoveMembersExcept(_network.GrowCluster(initialSize: 1, finalSize: 5), 3, 4, 5);
+        int[] addresses = [1, 2, 3];
+        Array.ForEach(addresses, address => _network.StartEmpty(address, addresses, clusterName));
         _network.Settle();
-        Assert.All(all, address => Assert.Null(_network[address].Formation.Identity.Roster));
+        Assert.All(addresses, address => Assert.Null(_network[address].BootstrapMachine.Identity.Configuration));
     }
 
     [Fact]
-    public void A_cluster_that_lists_only_one_of_the_new_members_stops_all_of_them_later()
+    public void Existing_cluster_that_lists_one_new_member_stops_all_after_a_partition_heals()
     {
-        KeepOnly(_network.Grow(original: 1, size: 5), 3, 4, 5);
+        RemoveMembersExcept(_network.GrowCluster(initialSize: 1, finalSize: 5), 3, 4, 5);
         BootstrapInPartition([1, 2, 3]);
         _network.Settle();
-        Assert.All(_network.Running.Take(3), machine => Assert.Equal(FormationState.Duplicate, machine.State));
-        Assert.True(_network.Serves(_network[4]));
+        Assert.All(_network.RunningHosts.Take(3), host => Assert.Equal(BootstrapState.DuplicateCluster, host.State));
+        Assert.True(_network.IsServing(_network[4]));
     }
 
     [Fact]
-    public void A_cluster_that_lists_the_address_under_another_member_number_prevents_the_bootstrap()
+    public void Cluster_that_lists_the_address_under_another_member_id_prevents_bootstrap()
     {
-        _network.Grow(original: 3, size: 3);
-        var hello = _network.HelloOf(_network[1], new MemberId(2));
+        _network.GrowCluster(initialSize: 3, finalSize: 3);
+        var handshake = _network.CreateHandshake(_network[1], new MemberId(2));
         var empty = _network.StartEmpty(1, [1]);
-        _network.Receive(empty, hello);
-        _network.EndListening(empty);
-        Assert.Null(empty.Formation.Identity.Roster);
+        _network.ReceiveHandshake(empty, handshake);
+        _network.EndDiscovery(empty);
+        Assert.Null(empty.BootstrapMachine.Identity.Configuration);
     }
 
     [Fact]
-    public void Members_that_are_meant_to_join_a_named_cluster_do_not_bootstrap_their_own()
+    public void New_members_do_not_bootstrap_when_the_named_cluster_already_exists()
     {
-        _network.Grow(original: 1, size: 1, "orders");
+        _network.GrowCluster(initialSize: 1, finalSize: 1, "orders");
         _network.StartEmpty(2, [1, 2, 3], "orders");
         _network.StartEmpty(3, [1, 2, 3], "orders");
         _network.Settle();
-        Assert.All(_network.Running.Skip(1), machine => Assert.Equal(FormationState.NotFormed, machine.State));
+        Assert.All(_network.RunningHosts.Skip(1), host => Assert.Equal(BootstrapState.NotBootstrapped, host.State));
     }
 
     [Fact]
-    public void A_named_cluster_stops_when_a_member_that_it_never_saw_belongs_to_an_older_cluster()
+    public void Named_cluster_stops_when_an_unseen_member_belongs_to_an_older_cluster()
     {
-        _network.Grow(original: 1, size: 3, "orders");
-        _network.Isolated.UnionWith([2, 3]);
+        _network.GrowCluster(initialSize: 1, finalSize: 3, "orders");
+        _network.IsolatedAddresses.UnionWith([2, 3]);
         _network.StartEmpty(2, [1, 2, 3], "orders");
         _network.StartEmpty(3, [1, 2, 3], "orders");
         _network.Settle();
-        Assert.True(_network.Serves(_network[2]));
+        Assert.True(_network.IsServing(_network[2]));
 
-        _network.Isolated.Clear();
+        _network.IsolatedAddresses.Clear();
         _network.Settle();
         Assert.Equal(
-            [FormationState.Formed, FormationState.Duplicate, FormationState.Duplicate],
-            _network.Running.Select(machine => machine.State)
+            [BootstrapState.Bootstrapped, BootstrapState.DuplicateCluster, BootstrapState.DuplicateCluster],
+            _network.RunningHosts.Select(host => host.State)
         );
     }
 
     [Fact]
-    public void A_member_joins_its_named_cluster_late_without_waiting_but_not_after_losing_its_data()
+    public void Late_member_joins_a_named_cluster_immediately_but_not_after_data_loss()
     {
         _network.StartEmpty(1, [1, 2, 3], "orders");
         _network.StartEmpty(2, [1, 2, 3], "orders");
         _network.Settle();
         _network.StartEmpty(3, [1, 2, 3], "orders");
         _network.DialAll();
-        Assert.True(_network.Serves(_network[3]));
+        Assert.True(_network.IsServing(_network[3]));
 
         _network.DialAll();
         _network.StartEmpty(3, [1, 2, 3], "orders");
         _network.Settle();
-        Assert.Equal(FormationState.Emptied, _network[3].State);
+        Assert.Equal(BootstrapState.DataLost, _network[3].State);
     }
 
     [Fact]
-    public void An_empty_directory_does_not_complete_the_quorum_of_a_named_cluster_that_has_been_in_use()
+    public void Empty_directory_does_not_count_toward_the_quorum_of_a_used_named_cluster()
     {
-        int[] all = [1, 2, 3];
-        _network.StartEmpty(1, all, "orders");
-        _network.StartEmpty(2, all, "orders");
+        int[] addresses = [1, 2, 3];
+        _network.StartEmpty(1, addresses, "orders");
+        _network.StartEmpty(2, addresses, "orders");
         _network.Settle();
 
         // Member 3 joins through member 1 and gets only the start of the log. It never meets member 2.
-        var outdated = _network.StartEmpty(3, all, "orders");
+        var outdated = _network.StartEmpty(3, addresses, "orders");
         _network.Dial(outdated, new MemberId(1));
-        Assert.Equal(FormationState.Formed, outdated.State);
+        Assert.Equal(BootstrapState.Bootstrapped, outdated.State);
         outdated.HasLogEntries = true;
 
         var current = _network.Stop(1);
-        var wiped = _network.StartEmpty(2, all, "orders");
+        var wiped = _network.StartEmpty(2, addresses, "orders");
         _network.Settle();
-        Assert.False(_network.Serves(outdated));
-        Assert.True(wiped.Formation.IsWaitingForLeader);
+        Assert.False(_network.IsServing(outdated));
+        Assert.True(wiped.BootstrapMachine.IsWaitingForLeader);
 
         _network.Restart(current);
         _network.Settle();
-        Assert.True(_network.Serves(outdated));
-        Assert.False(_network.Serves(wiped));
+        Assert.True(_network.IsServing(outdated));
+        Assert.False(_network.IsServing(wiped));
     }
 
     [Fact]
-    public void A_named_cluster_waits_for_a_reachable_peer_whose_state_is_unknown()
+    public void Named_cluster_waits_for_a_reachable_peer_in_an_unknown_state()
     {
-        _network.Grow(original: 3, size: 3, "orders");
-        var readsItsLog = _network.HelloOf(_network.Stop(3), new MemberId(1)) with { Remembered = null };
+        _network.GrowCluster(initialSize: 3, finalSize: 3, "orders");
+        var recoveringHandshake = _network.CreateHandshake(_network.Stop(3), new MemberId(1)) with
+        {
+            LastSeenIncarnation = null,
+        };
         var first = _network.StartEmpty(1, [1, 2, 3], "orders");
         var second = _network.StartEmpty(2, [1, 2, 3], "orders");
-        _network.EndListening(first);
-        _network.EndListening(second);
+        _network.EndDiscovery(first);
+        _network.EndDiscovery(second);
         _network.Dial(second, new MemberId(1));
-        Assert.Equal(FormationState.Forming, first.State); // Member 3 has not been dialed yet.
+        Assert.Equal(BootstrapState.Bootstrapping, first.State); // Member 3 has not been dialed yet.
 
-        _network.Receive(first, readsItsLog);
-        first.Formation.OnDialFailed(new MemberId(3), isReachable: true);
-        Assert.Equal(FormationState.Forming, first.State);
+        _network.ReceiveHandshake(first, recoveringHandshake);
+        first.BootstrapMachine.OnDialFailed(new MemberId(3), isReachable: true);
+        Assert.Equal(BootstrapState.Bootstrapping, first.State);
 
-        first.Formation.OnDialFailed(new MemberId(3), isReachable: false);
-        Assert.Equal(FormationState.Formed, first.State);
+        first.BootstrapMachine.OnDialFailed(new MemberId(3), isReachable: false);
+        Assert.Equal(BootstrapState.Bootstrapped, first.State);
     }
 
     [Fact]
-    public void Stopped_members_of_a_named_cluster_cannot_return_by_emptying_their_directories_again()
+    public void Members_of_a_stopped_duplicate_cluster_cannot_rejoin_by_wiping_their_data()
     {
-        _network.Grow(original: 3, size: 3, "orders");
+        _network.GrowCluster(initialSize: 3, finalSize: 3, "orders");
         BootstrapInPartition([1, 2], configured: [1, 2, 3], "orders");
         _network.Settle();
-        Assert.All(_network.Running.Take(2), machine => Assert.Equal(FormationState.Duplicate, machine.State));
+        Assert.All(_network.RunningHosts.Take(2), host => Assert.Equal(BootstrapState.DuplicateCluster, host.State));
 
         _network.StartEmpty(1, [1, 2, 3], "orders");
         _network.StartEmpty(2, [1, 2, 3], "orders");
         _network.Settle();
-        Assert.All(_network.Running.Take(2), machine => Assert.Equal(FormationState.Emptied, machine.State));
+        Assert.All(_network.RunningHosts.Take(2), host => Assert.Equal(BootstrapState.DataLost, host.State));
     }
 
     /// <summary>One member of the first quorum loses its data and bootstraps with the members that never ran.</summary>
     [Theory]
     [InlineData(3)]
     [InlineData(5)]
-    public void Two_bootstraps_of_a_named_cluster_never_connect_and_the_newer_one_stops(int size)
+    public void Two_clusters_with_the_same_name_reject_each_other_and_the_newer_stops(int size)
     {
-        var all = Enumerable.Range(1, size).ToArray();
-        var (kept, others) = (all[..(size / 2)], all[(size / 2)..]);
-        Array.ForEach([.. kept, others[0]], address => _network.StartEmpty(address, all, "orders"));
+        var addresses = Enumerable.Range(1, size).ToArray();
+        var (remaining, others) = (addresses[..(size / 2)], addresses[(size / 2)..]);
+        Array.ForEach([.. remaining, others[0]], address => _network.StartEmpty(address, addresses, "orders"));
         _network.Settle();
-        Assert.True(_network.Serves(_network[1]));
-        BootstrapInPartition(others, all, "orders");
+        Assert.True(_network.IsServing(_network[1]));
+        BootstrapInPartition(others, addresses, "orders");
 
         var (older, newer) = (_network[1], _network[size]);
-        Assert.NotNull(_network.Receive(older, _network.HelloOf(newer, new MemberId(1))));
-        Assert.NotNull(_network.Receive(newer, _network.HelloOf(older, new MemberId(size))));
+        Assert.NotNull(_network.ReceiveHandshake(older, _network.CreateHandshake(newer, new MemberId(1))));
+        Assert.NotNull(_network.ReceiveHandshake(newer, _network.CreateHandshake(older, new MemberId(size))));
         _network.Settle();
-        Assert.All(kept, address => Assert.Equal(FormationState.Formed, _network[address].State));
-        Assert.All(others, address => Assert.Equal(FormationState.Duplicate, _network[address].State));
+        Assert.All(remaining, address => Assert.Equal(BootstrapState.Bootstrapped, _network[address].State));
+        Assert.All(others, address => Assert.Equal(BootstrapState.DuplicateCluster, _network[address].State));
     }
 
     [Fact]
-    public void A_named_cluster_that_no_peer_ever_joined_does_not_stop_the_one_that_serves()
+    public void Named_cluster_that_no_peer_joined_does_not_stop_the_serving_cluster()
     {
-        int[] all = [1, 2, 3];
-        var first = _network.StartEmpty(1, all, "orders");
-        _network.EndListening(_network.StartEmpty(2, all, "orders"));
+        int[] addresses = [1, 2, 3];
+        var first = _network.StartEmpty(1, addresses, "orders");
+        _network.EndDiscovery(_network.StartEmpty(2, addresses, "orders"));
         _network.DialAll();
-        _network.EndListening(first);
-        Assert.Equal(FormationState.Formed, first.State);
+        _network.EndDiscovery(first);
+        Assert.Equal(BootstrapState.Bootstrapped, first.State);
 
         _network.Stop(1);
-        _network.StartEmpty(3, all, "orders");
+        _network.StartEmpty(3, addresses, "orders");
         _network.Settle();
         _network.Restart(first);
         _network.Settle();
-        Assert.All(_network.Running.Skip(1), machine => Assert.True(_network.Serves(machine)));
+        Assert.All(_network.RunningHosts.Skip(1), host => Assert.True(_network.IsServing(host)));
 
-        _network.StartEmpty(1, all, "orders");
+        _network.StartEmpty(1, addresses, "orders");
         _network.Settle();
-        Assert.True(_network.Serves(_network[1]));
+        Assert.True(_network.IsServing(_network[1]));
     }
 
     [Fact]
-    public void A_named_cluster_does_not_wait_for_a_first_member_that_may_not_bootstrap()
+    public void Named_cluster_does_not_wait_for_a_first_member_with_bootstrap_disabled()
     {
-        int[] all = [1, 2, 3];
-        Array.ForEach(all, address => _network.StartEmpty(address, all, "orders", bootstrap: address > 1));
+        int[] addresses = [1, 2, 3];
+        Array.ForEach(addresses, address => _network.StartEmpty(address, addresses, "orders", bootstrap: address > 1));
         _network.Settle();
-        Assert.All(_network.Running.Skip(1), machine => Assert.True(_network.Serves(machine)));
+        Assert.All(_network.RunningHosts.Skip(1), host => Assert.True(_network.IsServing(host)));
     }
 
     [Fact]
-    public void Members_of_a_named_cluster_that_start_in_any_order_create_one_cluster()
+    public void Named_cluster_bootstraps_once_for_any_start_order()
     {
-        foreach (var seed in TestSeed.Range(fixedCount: 200, variableCount: 20))
+        foreach (var seed in TestSeed.GetSeeds(fixedCount: 200, variableCount: 20))
         {
             var random = new SeededRandom(seed);
             var network = new BootstrapNetwork();
-            var all = Enumerable.Range(1, 2 + random.Below(4)).ToList();
-            foreach (var address in all.OrderBy(_ => random.NextBits()))
+            var addresses = Enumerable.Range(1, 2 + random.Next(4)).ToList();
+            foreach (var address in addresses.OrderBy(_ => random.NextUInt64()))
             {
-                network.StartEmpty(address, all, "orders");
-                for (var steps = random.Below(30); steps > 0; steps--)
+                network.StartEmpty(address, addresses, "orders");
+                for (var steps = random.Next(30); steps > 0; steps--)
                 {
-                    TakeRandomStep(network, random);
+                    RunRandomStep(network, random);
                 }
             }
 
             network.Settle();
-            Assert.True(network.Running.All(network.Serves), $"Seed {seed}: a member does not serve.");
+            Assert.True(network.RunningHosts.All(network.IsServing), $"Seed {seed}: a member does not serve.");
         }
     }
 
     /// <summary>There is no discovery period, and handshakes and failed dials are reported after any delay.</summary>
     [Fact]
-    public void Members_of_a_named_cluster_whose_handshakes_overlap_create_one_cluster()
+    public void Named_cluster_bootstraps_once_when_handshakes_overlap()
     {
-        foreach (var seed in TestSeed.Range(fixedCount: 500, variableCount: 50))
+        foreach (var seed in TestSeed.GetSeeds(fixedCount: 500, variableCount: 50))
         {
             var random = new SeededRandom(seed);
             var network = new BootstrapNetwork();
             var attempts = new Dictionary<(int Dialer, MemberId Peer), BootstrapNetwork.DialStep?>();
-            var all = Enumerable.Range(1, 3 + random.Below(3)).ToList();
-            foreach (var address in all.OrderBy(_ => random.NextBits()))
+            var addresses = Enumerable.Range(1, 3 + random.Next(3)).ToList();
+            foreach (var address in addresses.OrderBy(_ => random.NextUInt64()))
             {
-                network.EndListening(network.StartEmpty(address, all, "orders"));
-                for (var steps = random.Below(address == all[^1] ? 100 : 30); steps > 0; steps--)
+                network.EndDiscovery(network.StartEmpty(address, addresses, "orders"));
+                for (var steps = random.Next(address == addresses[^1] ? 100 : 30); steps > 0; steps--)
                 {
-                    var dialer = network.Running[random.Below(network.Running.Count)];
-                    var peer = dialer.Peers[random.Below(dialer.Peers.Count)];
+                    var dialer = network.RunningHosts[random.Next(network.RunningHosts.Count)];
+                    var peer = dialer.Peers[random.Next(dialer.Peers.Count)];
                     var next = attempts.GetValueOrDefault((dialer.Address, peer));
                     attempts[(dialer.Address, peer)] = next is null ? network.BeginDial(dialer, peer) : next();
                 }
             }
 
             network.Settle();
-            Assert.True(network.Running.All(network.Serves), $"Seed {seed}: a member does not serve.");
+            Assert.True(network.RunningHosts.All(network.IsServing), $"Seed {seed}: a member does not serve.");
         }
     }
 
     [Theory]
     [InlineData(1)]
     [InlineData(3)]
-    public void A_replaced_member_joins_although_bootstrap_is_still_on(int original)
+    public void Replacement_member_joins_even_with_bootstrap_enabled(int initialSize)
     {
-        var roster = _network.Grow(original, size: 3, "orders");
-        var awaited = roster.With(new Seat(new MemberId(1, Life: 9), Guid.Empty, Votes: false));
-        var empty = _network.StartEmpty(1, Enumerable.Range(1, original), "orders");
-        _network[2].Formation.Follow(awaited);
+        var configuration = _network.GrowCluster(initialSize, finalSize: 3, "orders");
+        var pendingConfiguration = configuration.WithMember(
+            new MemberEntry(new MemberId(1, Generation: 9), Guid.Empty, IsVoter: false)
+        );
+        var empty = _network.StartEmpty(1, Enumerable.Range(1, initialSize), "orders");
+        _network[2].BootstrapMachine.UpdateConfiguration(pendingConfiguration);
         _network.Settle();
-        Assert.Equal(FormationState.NotFormed, empty.State);
+        Assert.Equal(BootstrapState.NotBootstrapped, empty.State);
 
-        _network[2].Formation.Follow(awaited.With(awaited[1]! with { Mark = empty.Formation.Identity.Mark }));
+        _network[2]
+            .BootstrapMachine.UpdateConfiguration(
+                pendingConfiguration.WithMember(
+                    pendingConfiguration[1]! with
+                    {
+                        DirectoryId = empty.BootstrapMachine.Identity.DirectoryId,
+                    }
+                )
+            );
         _network.Settle();
-        Assert.Equal(FormationState.Formed, _network.Restart(empty).State);
-        Assert.Equal(_network[2].Formation.Identity.Origin, empty.Formation.Identity.Origin);
+        Assert.Equal(BootstrapState.Bootstrapped, _network.Restart(empty).State);
+        Assert.Equal(_network[2].BootstrapMachine.Identity.Origin, empty.BootstrapMachine.Identity.Origin);
     }
 
     [Fact]
-    public void A_single_stale_member_of_an_older_cluster_does_not_stop_a_larger_one()
+    public void One_stale_member_of_an_older_cluster_does_not_stop_a_larger_cluster()
     {
-        _network.Grow(original: 4, size: 4);
+        _network.GrowCluster(initialSize: 4, finalSize: 4);
         BootstrapInPartition([1, 2, 3]);
         _network.Settle();
-        Assert.All(_network.Running.Take(3), machine => Assert.True(_network.Serves(machine)));
+        Assert.All(_network.RunningHosts.Take(3), host => Assert.True(_network.IsServing(host)));
     }
 
     [Theory]
     [InlineData("", "")]
     [InlineData("", "orders")]
     [InlineData("invoices", "orders")]
-    public void An_unrelated_cluster_that_only_responds_does_not_stop_a_newer_one(string olderName, string newerName)
+    public void Unrelated_cluster_that_only_responds_does_not_stop_a_newer_cluster(string olderName, string newerName)
     {
-        _network.Grow(original: 1, size: 1, olderName);
+        _network.GrowCluster(initialSize: 1, finalSize: 1, olderName);
         var unrelated = _network.Stop(1);
-        _network.Grow(original: 3, size: 3, newerName);
+        _network.GrowCluster(initialSize: 3, finalSize: 3, newerName);
 
         _network.Restart(unrelated); // It reuses the address of member 1.
         _network.Settle();
-        Assert.All(_network.Running, machine => Assert.True(_network.Serves(machine)));
+        Assert.All(_network.RunningHosts, host => Assert.True(_network.IsServing(host)));
     }
 
     [Fact]
-    public void Stale_members_of_different_clusters_do_not_add_up()
+    public void Stale_members_of_different_clusters_are_not_counted_together()
     {
-        _network.Grow(original: 5, size: 5);
-        var ofFirst = _network[4];
-        _network.Grow(original: 5, size: 5);
-        _network.Restart(ofFirst);
+        _network.GrowCluster(initialSize: 5, finalSize: 5);
+        var firstClusterHost = _network[4];
+        _network.GrowCluster(initialSize: 5, finalSize: 5);
+        _network.Restart(firstClusterHost);
         BootstrapInPartition([1, 2, 3]);
         _network.Settle();
-        Assert.All(_network.Running.Take(3), machine => Assert.True(_network.Serves(machine)));
+        Assert.All(_network.RunningHosts.Take(3), host => Assert.True(_network.IsServing(host)));
     }
 
     [Fact]
-    public void A_misplaced_directory_stops_neither_cluster()
+    public void Misplaced_data_directory_stops_neither_cluster()
     {
-        _network.Grow(original: 3, size: 3);
-        var older = _network.Running;
-        _network.Grow(original: 3, size: 3);
-        var newer = _network.Running;
+        _network.GrowCluster(initialSize: 3, finalSize: 3);
+        var older = _network.RunningHosts;
+        _network.GrowCluster(initialSize: 3, finalSize: 3);
+        var newer = _network.RunningHosts;
 
         _network.Restart(older[2]);
         _network.Settle();
-        Assert.True(_network.Serves(newer[0]));
+        Assert.True(_network.IsServing(newer[0]));
 
         _network.Restart(older[0]);
         _network.Restart(older[1]);
         _network.Restart(newer[2]);
         _network.Settle();
-        Assert.All(older.Concat(newer), machine => Assert.Equal(FormationState.Formed, machine.State));
+        Assert.All(older.Concat(newer), host => Assert.Equal(BootstrapState.Bootstrapped, host.State));
     }
 
     [Fact]
-    public void A_cluster_that_has_run_for_a_day_is_not_stopped()
+    public void Duplicate_cluster_that_has_run_for_a_day_is_not_stopped()
     {
-        _network.Grow(original: 1, size: 3);
+        _network.GrowCluster(initialSize: 1, finalSize: 3);
         BootstrapInPartition([1]);
         _network.UnixMs += (long)TimeSpan.FromHours(24).TotalMilliseconds;
         _network.Settle();
-        Assert.All(_network.Running, machine => Assert.Equal(FormationState.Formed, machine.State));
+        Assert.All(_network.RunningHosts, host => Assert.Equal(BootstrapState.Bootstrapped, host.State));
     }
 
     [Theory]
@@ -398,122 +411,129 @@ public sealed class BootstrapTests
     [InlineData("orders", 0)]
     [InlineData("", 3_600_000)]
     [InlineData("orders", 3_600_000)]
-    public void A_restored_cluster_and_its_predecessor_do_not_stop_each_other(string name, long clockLagMs)
+    public void Restored_cluster_and_its_predecessor_do_not_stop_each_other(string clusterName, long clockLagMs)
     {
-        var predecessor = _network.Grow(original: 3, size: 3, name);
-        StartRestored(predecessor.Cluster, _network.UnixMs - clockLagMs, name);
+        var predecessor = _network.GrowCluster(initialSize: 3, finalSize: 3, clusterName);
+        StartRestoredMember(predecessor.ClusterId, _network.UnixMs - clockLagMs, clusterName);
         _network.Settle();
-        Assert.All(_network.Running, machine => Assert.True(_network.Serves(machine)));
+        Assert.All(_network.RunningHosts, host => Assert.True(_network.IsServing(host)));
     }
 
     [Fact]
-    public void A_restored_cluster_stops_a_cluster_that_was_bootstrapped_after_the_backup()
+    public void Restored_cluster_stops_a_cluster_bootstrapped_after_the_backup()
     {
-        var predecessor = _network.Grow(original: 3, size: 3, "orders");
+        var predecessor = _network.GrowCluster(initialSize: 3, finalSize: 3, "orders");
         var backupMs = _network.UnixMs;
         _network.Stop(1);
         BootstrapInPartition([2, 3], configured: [1, 2, 3], "orders");
 
-        StartRestored(predecessor.Cluster, backupMs, "orders");
+        StartRestoredMember(predecessor.ClusterId, backupMs, "orders");
         _network.Settle();
         Assert.Equal(
-            [FormationState.Formed, FormationState.Duplicate, FormationState.Duplicate],
-            _network.Running.Select(machine => machine.State)
+            [BootstrapState.Bootstrapped, BootstrapState.DuplicateCluster, BootstrapState.DuplicateCluster],
+            _network.RunningHosts.Select(host => host.State)
         );
     }
 
     [Fact]
-    public void An_attempt_to_add_a_member_of_a_newer_cluster_does_not_stop_it()
+    public void Attempt_to_add_a_member_of_a_newer_cluster_does_not_stop_it()
     {
-        _network.Grow(original: 1, size: 1);
+        _network.GrowCluster(initialSize: 1, finalSize: 1);
         var newer = BootstrapInPartition([2]);
-        _network.Receive(newer, _network.HelloOf(_network[1], MemberId.None));
-        Assert.Equal(FormationState.Formed, newer.State);
+        _network.ReceiveHandshake(newer, _network.CreateHandshake(_network[1], MemberId.None));
+        Assert.Equal(BootstrapState.Bootstrapped, newer.State);
     }
 
     [Fact]
-    public void An_unauthenticated_peer_neither_prevents_nor_stops_a_secured_cluster()
+    public void Unauthenticated_peer_cannot_block_or_stop_a_secure_cluster()
     {
         var network = new BootstrapNetwork { IsSecure = true };
-        network.Grow(original: 1, size: 3);
-        var authentic = network.HelloOf(network[2], new MemberId(1));
+        network.GrowCluster(initialSize: 1, finalSize: 3);
+        var authentic = network.CreateHandshake(network[2], new MemberId(1));
         var forged = authentic with { IsAuthenticated = false, IsSecure = true };
         network.Stop(2);
         network.Stop(3);
 
         var member = network.StartEmpty(1, [1, 4]);
         network.StartEmpty(4, [1, 4]);
-        network.Receive(member, forged);
+        network.ReceiveHandshake(member, forged);
         network.Settle();
-        network.Receive(member, forged);
-        var stoppedPeer = network.HelloOf(network[4], new MemberId(1)) with { FoundCluster = Guid.NewGuid() };
-        network.Receive(member, stoppedPeer with { IsAuthenticated = false });
-        Assert.True(network.Serves(member));
+        network.ReceiveHandshake(member, forged);
+        var stoppedPeerHandshake = network.CreateHandshake(network[4], new MemberId(1)) with
+        {
+            DiscoveredClusterId = Guid.NewGuid(),
+        };
+        network.ReceiveHandshake(member, stoppedPeerHandshake with { IsAuthenticated = false });
+        Assert.True(network.IsServing(member));
 
-        network.Receive(member, authentic);
-        Assert.Equal(FormationState.Duplicate, member.State);
+        network.ReceiveHandshake(member, authentic);
+        Assert.Equal(BootstrapState.DuplicateCluster, member.State);
     }
 
-    private static void TakeRandomStep(BootstrapNetwork network, SeededRandom random)
+    private static void RunRandomStep(BootstrapNetwork network, SeededRandom random)
     {
-        var machine = network.Running[random.Below(network.Running.Count)];
-        if (random.Chance(0.05))
+        var host = network.RunningHosts[random.Next(network.RunningHosts.Count)];
+        if (random.NextBool(0.05))
         {
-            network.Restart(machine);
+            network.Restart(host);
         }
-        else if (random.Chance(0.3))
+        else if (random.NextBool(0.3))
         {
             // The discovery period is long enough for every reachable member that lists the address to dial it.
-            foreach (var other in network.Running)
+            foreach (var other in network.RunningHosts)
             {
-                other.Peers.FindAll(peer => peer.Value == machine.Address).ForEach(peer => network.Dial(other, peer));
+                other.Peers.FindAll(peer => peer.Value == host.Address).ForEach(peer => network.Dial(other, peer));
             }
 
-            network.EndListening(machine);
+            network.EndDiscovery(host);
         }
-        else if (machine.Peers is { Count: > 0 } peers)
+        else if (host.Peers is { Count: > 0 } peers)
         {
-            network.Dial(machine, peers[random.Below(peers.Count)]);
+            network.Dial(host, peers[random.Next(peers.Count)]);
         }
     }
 
     /// <summary>Starts member 1 of three from a backup whose last command has the given time.</summary>
-    private void StartRestored(Guid predecessor, long backupMs, string name)
+    private void StartRestoredMember(Guid predecessor, long backupMs, string clusterName)
     {
         var first = new MemberId(1);
         var state = new OrdoState();
         var command = new ByteWriter();
-        CommandCodec.Encode(command, new Origin(first, 1, 1), backupMs, session: null, new NextCommand("invoices"));
-        state.Apply(command.Written);
+        CommandCodec.Encode(command, new Origin(first, 1, 1), backupMs, session: null, new NextIdsCommand("invoices"));
+        state.Apply(command.WrittenSpan);
 
         var now = DateTimeOffset.FromUnixTimeMilliseconds(_network.UnixMs);
-        var roster = RestoredCluster.Begin(state, first, [2, 3], isSecure: false, [], now);
+        var configuration = ClusterRestore.InitializeState(state, first, [2, 3], isSecure: false, [], now);
         _network.Start(
-            new BootstrapNetwork.Machine(1, BootstrapNetwork.Ids([1, 2, 3]), name, bootstrap: true),
-            RestoredCluster.IdentityOf(first, roster, state, predecessor)
+            new BootstrapNetwork.Host(1, BootstrapNetwork.ToMemberIds([1, 2, 3]), clusterName, bootstrap: true),
+            ClusterRestore.CreateIdentity(first, configuration, state, predecessor)
         );
     }
 
     /// <summary>Removes all other members from the cluster, and stops them.</summary>
-    private void KeepOnly(Roster roster, params int[] kept)
+    private void RemoveMembersExcept(ClusterConfiguration configuration, params int[] remaining)
     {
-        foreach (var removed in _network.Running.Select(machine => machine.Address).Except(kept))
+        foreach (var removed in _network.RunningHosts.Select(host => host.Address).Except(remaining))
         {
-            roster = roster.Without(removed);
+            configuration = configuration.WithoutMember(removed);
             _network.Stop(removed);
         }
 
-        Array.ForEach(kept, address => _network[address].Formation.Follow(roster));
+        Array.ForEach(remaining, address => _network[address].BootstrapMachine.UpdateConfiguration(configuration));
     }
 
     /// <summary>Bootstraps a cluster behind a partition, and heals the partition. Returns the first member.</summary>
-    private BootstrapNetwork.Machine BootstrapInPartition(int[] addresses, int[]? configured = null, string name = "")
+    private BootstrapNetwork.Host BootstrapInPartition(
+        int[] addresses,
+        int[]? configured = null,
+        string clusterName = ""
+    )
     {
-        _network.Isolated.UnionWith(addresses);
-        Array.ForEach(addresses, address => _network.StartEmpty(address, configured ?? addresses, name));
+        _network.IsolatedAddresses.UnionWith(addresses);
+        Array.ForEach(addresses, address => _network.StartEmpty(address, configured ?? addresses, clusterName));
         _network.Settle();
-        Assert.True(_network.Serves(_network[addresses[0]]));
-        _network.Isolated.Clear();
+        Assert.True(_network.IsServing(_network[addresses[0]]));
+        _network.IsolatedAddresses.Clear();
         return _network[addresses[0]];
     }
 }

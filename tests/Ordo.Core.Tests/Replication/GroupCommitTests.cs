@@ -9,60 +9,57 @@ public class GroupCommitTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(7)]
-    public void Few_callers_never_wait(int callers)
+    public void Commands_are_not_delayed_with_few_clients(int clientCount)
     {
-        var crowd = new Crowd(flightUs: 500);
-        crowd.ComeRound(callers, returnUs: 300);
+        var model = new LoadModel(commitLatencyUs: 500);
+        model.AddClosedLoopClients(clientCount, resubmitDelayUs: 300);
 
-        crowd.RunFor(TimeSpan.FromSeconds(1));
+        model.RunFor(TimeSpan.FromSeconds(1));
 
-        Assert.Equal(0, crowd.LongestHoldUs);
+        Assert.Equal(0, model.MaxDelayUs);
     }
 
     [Theory]
     [InlineData(16)]
     [InlineData(64)]
     [InlineData(256)]
-    public void Callers_who_come_round_together_share_one_flight(int callers)
+    public void Closed_loop_clients_share_one_batch(int clientCount)
     {
-        var crowd = new Crowd(flightUs: 500);
-        crowd.ComeRound(callers, returnUs: 400, spreadUs: 150);
-        crowd.RunFor(TimeSpan.FromSeconds(0.1));
+        var model = new LoadModel(commitLatencyUs: 500);
+        model.AddClosedLoopClients(clientCount, resubmitDelayUs: 400, jitterUs: 150);
+        model.RunFor(TimeSpan.FromSeconds(0.1));
 
-        crowd.ForgetFigures();
-        crowd.RunFor(TimeSpan.FromSeconds(1));
+        model.ResetStatistics();
+        model.RunFor(TimeSpan.FromSeconds(1));
 
-        Assert.True(crowd.PerGroup >= 0.8 * callers, $"{crowd.PerGroup:F1} of {callers} in a group.");
+        Assert.True(model.MeanBatchSize >= 0.8 * clientCount, $"{model.MeanBatchSize:F1} of {clientCount} in a group.");
     }
 
     [Fact]
-    public void More_callers_than_before_are_one_group_soon()
+    public void Batch_size_adapts_when_more_clients_arrive()
     {
-        var crowd = new Crowd(flightUs: 500);
-        crowd.ComeRound(16, returnUs: 400, spreadUs: 150);
-        crowd.RunFor(TimeSpan.FromSeconds(1));
+        var model = new LoadModel(commitLatencyUs: 500);
+        model.AddClosedLoopClients(16, resubmitDelayUs: 400, jitterUs: 150);
+        model.RunFor(TimeSpan.FromSeconds(1));
 
-        crowd.ComeRound(112, returnUs: 400, spreadUs: 150);
-        crowd.RunFor(TimeSpan.FromSeconds(0.5));
-        crowd.ForgetFigures();
-        crowd.RunFor(TimeSpan.FromSeconds(1));
+        model.AddClosedLoopClients(112, resubmitDelayUs: 400, jitterUs: 150);
+        model.RunFor(TimeSpan.FromSeconds(0.5));
+        model.ResetStatistics();
+        model.RunFor(TimeSpan.FromSeconds(1));
 
-        Assert.True(crowd.PerGroup >= 0.8 * 128, $"{crowd.PerGroup:F1} of 128 in a group.");
+        Assert.True(model.MeanBatchSize >= 0.8 * 128, $"{model.MeanBatchSize:F1} of 128 in a group.");
     }
 
     [Fact]
-    public void Callers_who_wait_for_nobody_are_hardly_held_up()
+    public void Open_loop_clients_are_barely_delayed()
     {
-        var crowd = new Crowd(flightUs: 500);
-        crowd.ComeByThemselves(everyUs: 20, TimeSpan.FromSeconds(5));
+        var model = new LoadModel(commitLatencyUs: 500);
+        model.AddOpenLoopArrivals(meanIntervalUs: 20, TimeSpan.FromSeconds(5));
 
-        crowd.RunFor(TimeSpan.FromSeconds(5));
+        model.RunFor(TimeSpan.FromSeconds(5));
 
-        Assert.True(crowd.MeanHoldUs <= 10, $"Held for {crowd.MeanHoldUs:F1} us in the mean.");
-        Assert.True(
-            crowd.LongestHoldUs <= GroupCommit.MaxHold.TotalMicroseconds,
-            $"Held for {crowd.LongestHoldUs} us."
-        );
+        Assert.True(model.MeanDelayUs <= 10, $"Held for {model.MeanDelayUs:F1} us in the mean.");
+        Assert.True(model.MaxDelayUs <= GroupCommit.MaxDelay.TotalMicroseconds, $"Held for {model.MaxDelayUs} us.");
     }
 
     [Theory]
@@ -70,104 +67,115 @@ public class GroupCommitTests
     [InlineData(500, 300, 1_200)]
     [InlineData(20_000, 300, 300)]
     [InlineData(5_000, 300, 9_000)]
-    public void Callers_far_from_each_other_or_from_the_majority_get_as_many_ids_as_without_waiting(
-        long flightUs,
-        long nearUs,
-        long farUs
+    public void Batching_preserves_throughput_with_high_or_uneven_latency(
+        long commitLatencyUs,
+        long nearDelayUs,
+        long farDelayUs
     )
     {
-        double Ids(bool holds)
+        double CountCommands(bool useGroupCommit)
         {
-            var crowd = new Crowd(flightUs, holds);
-            crowd.ComeRound(32, nearUs, spreadUs: 50);
-            crowd.ComeRound(32, farUs, spreadUs: 50);
-            crowd.RunFor(TimeSpan.FromSeconds(10));
-            return crowd.Commands;
+            var model = new LoadModel(commitLatencyUs, useGroupCommit);
+            model.AddClosedLoopClients(32, nearDelayUs, jitterUs: 50);
+            model.AddClosedLoopClients(32, farDelayUs, jitterUs: 50);
+            model.RunFor(TimeSpan.FromSeconds(10));
+            return model.CommandCount;
         }
 
-        var (withHolding, withoutHolding) = (Ids(holds: true), Ids(holds: false));
-        Assert.True(withHolding >= 0.9 * withoutHolding, $"{withHolding} ids instead of {withoutHolding}.");
+        var (withGroupCommit, withoutGroupCommit) = (
+            CountCommands(useGroupCommit: true),
+            CountCommands(useGroupCommit: false)
+        );
+        Assert.True(
+            withGroupCommit >= 0.9 * withoutGroupCommit,
+            $"{withGroupCommit} ids instead of {withoutGroupCommit}."
+        );
     }
 
     [Fact]
-    public void When_the_crowd_has_left_the_next_one_waits_no_longer_than_three_flights()
+    public void Delay_is_at_most_three_commit_latencies_after_the_load_drops()
     {
-        var crowd = new Crowd(flightUs: 500);
-        crowd.ComeRound(64, returnUs: 400, spreadUs: 150);
-        crowd.RunFor(TimeSpan.FromSeconds(1));
+        var model = new LoadModel(commitLatencyUs: 500);
+        model.AddClosedLoopClients(64, resubmitDelayUs: 400, jitterUs: 150);
+        model.RunFor(TimeSpan.FromSeconds(1));
 
-        crowd.Leave();
-        crowd.ForgetFigures();
-        crowd.ComeRound(3, returnUs: 300);
-        crowd.RunFor(TimeSpan.FromSeconds(1));
+        model.StopClients();
+        model.ResetStatistics();
+        model.AddClosedLoopClients(3, resubmitDelayUs: 300);
+        model.RunFor(TimeSpan.FromSeconds(1));
 
-        Assert.InRange(crowd.LongestHoldUs, 1, 1_500);
-        Assert.True(crowd.Holds <= 20, $"{crowd.Holds} commands were held.");
+        Assert.InRange(model.MaxDelayUs, 1, 1_500);
+        Assert.True(model.DelayedCommandCount <= 20, $"{model.DelayedCommandCount} commands were held.");
     }
 
     /// <summary>
     /// Callers, a leader and flights that all take their times exactly; what happens at one time happens in one turn.
     /// </summary>
-    private sealed class Crowd(long flightUs, bool holds = true)
+    private sealed class LoadModel(long commitLatencyUs, bool useGroupCommit = true)
     {
-        private readonly GroupCommit _group = new(default);
-        private readonly SortedDictionary<long, List<Happening>> _comes = [];
-        private readonly List<(long At, Caller? Caller)> _waiting = [];
-        private ulong _random = 1;
+        private readonly GroupCommit _groupCommit = new(default);
+        private readonly SortedDictionary<long, List<LoadEvent>> _events = [];
+        private readonly List<(long ArrivedAt, Client? Client)> _queued = [];
+        private ulong _randomState = 1;
         private long _now;
-        private long _underWay;
-        private long _groups;
-        private double _held;
+        private long _inFlightCount;
+        private long _batchCount;
+        private double _totalDelayUs;
 
-        private sealed record Caller(long ReturnUs, long SpreadUs)
+        private sealed record Client(long ResubmitDelayUs, long JitterUs)
         {
-            public bool HasLeft { get; set; }
+            public bool IsStopped { get; set; }
         }
 
-        private readonly List<Caller> _callers = [];
+        private readonly List<Client> _clients = [];
 
-        private sealed record Happening(Caller? Arrives, IReadOnlyList<Caller?>? Lands);
+        private sealed record LoadEvent(Client? ArrivingClient, IReadOnlyList<Client?>? CompletedClients);
 
-        public double PerGroup => (double)Commands / _groups;
+        public double MeanBatchSize => (double)CommandCount / _batchCount;
 
-        public double MeanHoldUs => _held / Commands;
+        public double MeanDelayUs => _totalDelayUs / CommandCount;
 
-        public long LongestHoldUs { get; private set; }
+        public long MaxDelayUs { get; private set; }
 
-        public long Holds { get; private set; }
+        public long DelayedCommandCount { get; private set; }
 
-        public long Commands { get; private set; }
+        public long CommandCount { get; private set; }
 
-        public void ComeRound(int callers, long returnUs, long spreadUs = 0)
+        public void AddClosedLoopClients(int clientCount, long resubmitDelayUs, long jitterUs = 0)
         {
-            for (var i = 0; i < callers; i++)
+            for (var i = 0; i < clientCount; i++)
             {
-                var caller = new Caller(returnUs, spreadUs);
-                _callers.Add(caller);
-                At(_now + 1 + (17 * i), new Happening(caller, null));
+                var client = new Client(resubmitDelayUs, jitterUs);
+                _clients.Add(client);
+                Schedule(_now + 1 + (17 * i), new LoadEvent(client, null));
             }
         }
 
-        public void ComeByThemselves(long everyUs, TimeSpan span)
+        public void AddOpenLoopArrivals(long meanIntervalUs, TimeSpan duration)
         {
-            for (var at = _now; at < _now + span.TotalMicroseconds; at += 1 + Random(2 * everyUs))
+            for (
+                var timeUs = _now;
+                timeUs < _now + duration.TotalMicroseconds;
+                timeUs += 1 + NextRandom(2 * meanIntervalUs)
+            )
             {
-                At(at, new Happening(null, []));
-                _comes[at].Add(new Happening(new Caller(-1, 0), null));
+                Schedule(timeUs, new LoadEvent(null, []));
+                _events[timeUs].Add(new LoadEvent(new Client(-1, 0), null));
             }
         }
 
-        public void Leave() => _callers.ForEach(caller => caller.HasLeft = true);
+        public void StopClients() => _clients.ForEach(client => client.IsStopped = true);
 
-        public void ForgetFigures() => (_groups, Commands, _held, LongestHoldUs, Holds) = (0, 0, 0, 0, 0);
+        public void ResetStatistics() =>
+            (_batchCount, CommandCount, _totalDelayUs, MaxDelayUs, DelayedCommandCount) = (0, 0, 0, 0, 0);
 
-        public void RunFor(TimeSpan span)
+        public void RunFor(TimeSpan duration)
         {
-            var end = _now + (long)span.TotalMicroseconds;
+            var end = _now + (long)duration.TotalMicroseconds;
             while (true)
             {
-                var next = _comes.Count == 0 ? long.MaxValue : _comes.First().Key;
-                next = holds ? Math.Min(next, _group.Until.Microseconds) : next;
+                var next = _events.Count == 0 ? long.MaxValue : _events.First().Key;
+                next = useGroupCommit ? Math.Min(next, _groupCommit.Deadline.Microseconds) : next;
                 if (next > end)
                 {
                     _now = end;
@@ -175,68 +183,74 @@ public class GroupCommitTests
                 }
 
                 _now = Math.Max(_now, next);
-                if (_comes.Remove(_now, out var happenings))
+                if (_events.Remove(_now, out var events))
                 {
-                    happenings.ForEach(Take);
+                    events.ForEach(HandleEvent);
                 }
 
-                Turn();
+                Step();
             }
         }
 
-        private void Take(Happening happening)
+        private void HandleEvent(LoadEvent loadEvent)
         {
-            if (happening.Arrives is { HasLeft: false } caller)
+            if (loadEvent.ArrivingClient is { IsStopped: false } client)
             {
-                _waiting.Add((_now, caller));
+                _queued.Add((_now, client));
             }
 
-            foreach (var landed in happening.Lands ?? [])
+            foreach (var completed in loadEvent.CompletedClients ?? [])
             {
-                _underWay--;
-                if (landed is { ReturnUs: >= 0, HasLeft: false })
+                _inFlightCount--;
+                if (completed is { ResubmitDelayUs: >= 0, IsStopped: false })
                 {
-                    At(_now + landed.ReturnUs + Random(landed.SpreadUs), new Happening(landed, null));
+                    Schedule(
+                        _now + completed.ResubmitDelayUs + NextRandom(completed.JitterUs),
+                        new LoadEvent(completed, null)
+                    );
                 }
             }
         }
 
-        private void Turn()
+        private void Step()
         {
-            if ((holds && _group.Holds(new Instant(_now), _underWay, _waiting.Count)) || _waiting.Count == 0)
+            if (
+                (useGroupCommit && _groupCommit.ShouldWait(new Instant(_now), _inFlightCount, _queued.Count))
+                || _queued.Count == 0
+            )
             {
                 return;
             }
 
-            foreach (var (at, _) in _waiting)
+            foreach (var (arrivedAt, _) in _queued)
             {
-                _held += _now - at;
-                Holds += _now > at ? 1 : 0;
-                LongestHoldUs = Math.Max(LongestHoldUs, _now - at);
+                _totalDelayUs += _now - arrivedAt;
+                DelayedCommandCount += _now > arrivedAt ? 1 : 0;
+                MaxDelayUs = Math.Max(MaxDelayUs, _now - arrivedAt);
             }
 
-            _groups++;
-            Commands += _waiting.Count;
-            _underWay += _waiting.Count;
-            At(_now + flightUs, new Happening(null, [.. _waiting.Select(waiting => waiting.Caller)]));
-            _waiting.Clear();
+            _batchCount++;
+            CommandCount += _queued.Count;
+            _inFlightCount += _queued.Count;
+            Schedule(_now + commitLatencyUs, new LoadEvent(null, [.. _queued.Select(queued => queued.Client)]));
+            _queued.Clear();
         }
 
-        private void At(long at, Happening happening)
+        private void Schedule(long timeUs, LoadEvent loadEvent)
         {
-            if (!_comes.TryGetValue(at, out var list))
+            if (!_events.TryGetValue(timeUs, out var list))
             {
-                _comes[at] = list = [];
+                _events[timeUs] = list = [];
             }
 
-            list.Add(happening);
+            list.Add(loadEvent);
         }
 
         /// <summary>The same numbers in every run.</summary>
-        private long Random(long below)
+        private long NextRandom(long maxExclusive)
         {
-            _random = (_random * 6364136223846793005) + 1442695040888963407;
-            return below == 0 ? 0 : (long)((_random >> 33) % (ulong)below);
+            _randomState = (_randomState * 6364136223846793005) + 1442695040888963407;
+            return maxExclusive == 0 ? 0 : (long)((_randomState >> 33) % (ulong)maxExclusive);
         }
     }
 }

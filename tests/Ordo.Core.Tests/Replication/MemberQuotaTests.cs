@@ -6,67 +6,67 @@ namespace Ordo.Replication.Tests;
 /// <summary>The replicated quotas follow the smallest member, and snapshots follow the size of the state.</summary>
 public sealed class MemberQuotaTests
 {
-    private static readonly MemberId[] Ids = [new(1), new(2), new(3)];
-    private static readonly Quotas Small = new(TopicBytes: 10_000, TableBytes: 1_000_000);
+    private static readonly MemberId[] MemberIds = [new(1), new(2), new(3)];
+    private static readonly Quotas SmallQuotas = new(TopicBytes: 10_000, TableBytes: 1_000_000);
 
-    private readonly Trio _trio = new(snapshotEveryBytes: 1000);
+    private readonly ThreeMemberCluster _cluster = new(snapshotIntervalBytes: 1000);
 
     [Fact]
-    public void The_smallest_member_lowers_the_quotas_of_all()
+    public void Member_with_the_least_capacity_lowers_the_cluster_quotas()
     {
-        Restart(Ids[2], Small);
+        RestartWithCapacity(MemberIds[2], SmallQuotas);
 
-        _trio.RunUntil(() => Ids.All(id => _trio[id].State.Quotas.Current == Small));
-        var position = _trio[Ids[0]].State.Position;
-        _trio.RunFor(3000);
+        _cluster.RunUntil(() => MemberIds.All(id => _cluster[id].State.Quotas.Current == SmallQuotas));
+        var position = _cluster[MemberIds[0]].State.Position;
+        _cluster.RunFor(3000);
 
-        Assert.Equal(position, _trio[Ids[0]].State.Position);
+        Assert.Equal(position, _cluster[MemberIds[0]].State.Position);
     }
 
     [Fact]
-    public void The_quotas_rise_only_after_the_smallest_member_has_returned_with_more_memory()
+    public void Quotas_rise_only_after_the_smallest_member_returns_with_more_capacity()
     {
-        Restart(Ids[2], Small);
-        _trio.RunUntil(() => Ids.All(id => _trio[id].State.Quotas.Current == Small));
-        _trio.Kill(Ids[2]);
-        Restart(Ids[0], Quotas.Default);
-        Restart(Ids[1], Quotas.Default);
+        RestartWithCapacity(MemberIds[2], SmallQuotas);
+        _cluster.RunUntil(() => MemberIds.All(id => _cluster[id].State.Quotas.Current == SmallQuotas));
+        _cluster.Kill(MemberIds[2]);
+        RestartWithCapacity(MemberIds[0], Quotas.Default);
+        RestartWithCapacity(MemberIds[1], Quotas.Default);
 
-        _trio.RunFor(5000);
-        Assert.Equal(Small, _trio[Ids[0]].State.Quotas.Current);
+        _cluster.RunFor(5000);
+        Assert.Equal(SmallQuotas, _cluster[MemberIds[0]].State.Quotas.Current);
 
-        _trio.Capacities.Clear();
-        _trio.Start(Ids[2]);
-        _trio.RunUntil(() => Ids.All(id => _trio[id].State.Quotas.Current == Quotas.Default));
+        _cluster.Capacities.Clear();
+        _cluster.Start(MemberIds[2]);
+        _cluster.RunUntil(() => MemberIds.All(id => _cluster[id].State.Quotas.Current == Quotas.Default));
     }
 
     [Fact]
-    public void A_state_full_of_keys_is_not_snapshotted_after_every_few_commands()
+    public void Snapshot_interval_grows_with_the_size_of_the_state()
     {
-        _trio.RunUntil(() => !_trio.Leader.IsNone);
-        var leader = _trio.Leader;
-        Run(Enumerable.Range(0, 2000).Select(key => new NextCommand("ids", Key: $"key-{key}")));
-        var snapshots = _trio.SnapshotCount;
+        _cluster.RunUntil(() => !_cluster.Leader.IsNone);
+        var leader = _cluster.Leader;
+        Run(Enumerable.Range(0, 2000).Select(key => new NextIdsCommand("ids", IdempotencyKey: $"key-{key}")));
+        var snapshots = _cluster.SnapshotCount;
 
         // These commands are about 30 times the configured interval, but less than the state.
         for (var round = 0; round < 30; round++)
         {
-            Run(Enumerable.Repeat(new NextCommand("ids"), 20));
+            Run(Enumerable.Repeat(new NextIdsCommand("ids"), 20));
         }
 
-        Assert.InRange(_trio.SnapshotCount - snapshots, 0, Ids.Length);
+        Assert.InRange(_cluster.SnapshotCount - snapshots, 0, MemberIds.Length);
 
         void Run(IEnumerable<Command> commands)
         {
-            var last = commands.Select(command => _trio.Submit(leader, command)).ToList()[^1];
-            _trio.RunUntil(() => last.Result is not null);
+            var last = commands.Select(command => _cluster.Submit(leader, command)).ToList()[^1];
+            _cluster.RunUntil(() => last.Result is not null);
         }
     }
 
-    private void Restart(MemberId id, Quotas capacity)
+    private void RestartWithCapacity(MemberId id, Quotas capacity)
     {
-        _trio.Kill(id);
-        _trio.Capacities[id] = capacity;
-        _trio.Start(id);
+        _cluster.Kill(id);
+        _cluster.Capacities[id] = capacity;
+        _cluster.Start(id);
     }
 }

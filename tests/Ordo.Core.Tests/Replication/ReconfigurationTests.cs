@@ -6,140 +6,153 @@ namespace Ordo.Replication.Tests;
 /// <summary>What an operator asks of a leader, and what becomes of it.</summary>
 public sealed class ReconfigurationTests
 {
-    private readonly Trio _trio = new();
+    private readonly ThreeMemberCluster _cluster = new();
 
     public ReconfigurationTests()
     {
-        _trio.RunUntil(() => !_trio.Leader.IsNone);
-        _trio.RunFor(1500); // Everybody has told how it stands.
+        _cluster.RunUntil(() => !_cluster.Leader.IsNone);
+        _cluster.RunFor(1500); // Everybody has told how it stands.
     }
 
-    private MemberId[] Others => [.. _trio.Roster.Seats.Select(seat => seat.Id).Where(id => id != _trio.Leader)];
+    private MemberId[] Followers =>
+        [.. _cluster.Configuration.Members.Select(entry => entry.Id).Where(id => id != _cluster.Leader)];
 
     [Fact]
-    public void Members_change_once_all_that_stay_are_known_to_know_how()
+    public void Change_requires_support_from_all_remaining_members()
     {
-        var (stays, goes) = (Others[0], Others[1]);
+        var (remaining, removed) = (Followers[0], Followers[1]);
         Assert.Contains(
-            $"Member {stays} was not seen",
-            RefusalOf(new MemberChange.Remove(goes.Value)),
+            $"Member {remaining} was not seen",
+            GetRejectionReason(new MembershipChange.Remove(removed.Value)),
             StringComparison.Ordinal
         );
-        Tell(stays, FeatureLevel.Topics);
+        SendHandshakeToLeader(remaining, FeatureLevel.Topics);
         Assert.Contains(
-            $"Member {stays} runs a version whose members cannot change",
-            RefusalOf(new MemberChange.Remove(goes.Value)),
+            $"Member {remaining} runs a version whose members cannot change",
+            GetRejectionReason(new MembershipChange.Remove(removed.Value)),
             StringComparison.Ordinal
         );
-        Tell(stays, FeatureLevel.Members);
-        Assert.Null(Ask(new MemberChange.Remove(goes.Value)).Failure);
-        Assert.Equal(2, _trio[_trio.Leader].Roster.Seats.Count);
+        SendHandshakeToLeader(remaining, FeatureLevel.MembershipChanges);
+        Assert.Null(RequestChange(new MembershipChange.Remove(removed.Value)).Failure);
+        Assert.Equal(2, _cluster[_cluster.Leader].Configuration.Members.Count);
     }
 
     [Fact]
-    public void What_would_leave_no_majority_is_refused()
+    public void Rejects_a_change_that_would_lose_the_quorum()
     {
-        Array.ForEach(Others, other => Tell(other, FeatureLevel.Members));
-        var silent = Others[0];
-        _trio.CutOff.Add(silent);
-        _trio.RunFor(2500);
+        Array.ForEach(Followers, other => SendHandshakeToLeader(other, FeatureLevel.MembershipChanges));
+        var unreachable = Followers[0];
+        _cluster.IsolatedMembers.Add(unreachable);
+        _cluster.RunFor(2500);
         Assert.Contains(
-            $"{silent} cannot be heard",
-            RefusalOf(new MemberChange.Remove(Others[1].Value)),
+            $"{unreachable} cannot be heard",
+            GetRejectionReason(new MembershipChange.Remove(Followers[1].Value)),
             StringComparison.Ordinal
         );
         Assert.Contains(
             "is there with its directory",
-            RefusalOf(new MemberChange.Replace(Others[1].Value)),
+            GetRejectionReason(new MembershipChange.Replace(Followers[1].Value)),
             StringComparison.Ordinal
         );
-        Assert.Null(Ask(new MemberChange.Replace(silent.Value)).Failure);
-        Assert.True(_trio[_trio.Leader].Roster[silent.Value]!.IsAwaited);
+        Assert.Null(RequestChange(new MembershipChange.Replace(unreachable.Value)).Failure);
+        Assert.True(_cluster[_cluster.Leader].Configuration[unreachable.Value]!.IsWaitingToJoin);
     }
 
     [Fact]
-    public void Who_does_not_lead_names_who_does_and_two_operators_do_not_meet()
+    public void Follower_redirects_to_the_leader_and_a_concurrent_change_fails()
     {
-        Array.ForEach(Others, other => Tell(other, FeatureLevel.Members));
-        var asked = new Caller();
-        _trio.Post(_trio.Follower, new ChangeInput(asked, new MemberChange.Remove(1), Principal.System));
-        _trio.RunUntil(() => asked.Failure is not null);
+        Array.ForEach(Followers, other => SendHandshakeToLeader(other, FeatureLevel.MembershipChanges));
+        var callback = new RecordingCallback();
+        _cluster.Post(
+            _cluster.Follower,
+            new MembershipChangeInput(callback, new MembershipChange.Remove(1), Principal.System)
+        );
+        _cluster.RunUntil(() => callback.Failure is not null);
         Assert.Equal(
             new Failure(
-                FailureKind.NotDone,
-                $"Member {_trio.Leader} leads, and this one does not. Send the request there."
+                FailureKind.Unavailable,
+                $"Member {_cluster.Leader} leads, and this one does not. Send the request there."
             ),
-            asked.Failure
+            callback.Failure
         );
 
-        var (one, other) = (new Caller(), new Caller());
-        _trio.Post(_trio.Leader, new ChangeInput(one, new MemberChange.Remove(Others[0].Value), Principal.System));
-        _trio.Post(_trio.Leader, new ChangeInput(other, new MemberChange.Remove(Others[1].Value), Principal.System));
-        _trio.RunUntil(() => one.Result is not null && other.Failure is not null);
+        var (first, second) = (new RecordingCallback(), new RecordingCallback());
+        _cluster.Post(
+            _cluster.Leader,
+            new MembershipChangeInput(first, new MembershipChange.Remove(Followers[0].Value), Principal.System)
+        );
+        _cluster.Post(
+            _cluster.Leader,
+            new MembershipChangeInput(second, new MembershipChange.Remove(Followers[1].Value), Principal.System)
+        );
+        _cluster.RunUntil(() => first.Result is not null && second.Failure is not null);
         Assert.Contains(
             "Another change of the members is under way",
-            other.Failure!.Value.Reason,
+            second.Failure!.Value.Reason,
             StringComparison.Ordinal
         );
     }
 
     [Fact]
-    public void Who_waits_for_a_change_hears_that_another_member_leads()
+    public void Pending_change_fails_as_outcome_unknown_when_the_leader_changes()
     {
-        Array.ForEach(Others, other => Tell(other, FeatureLevel.Members));
-        var (leader, asked) = (_trio.Leader, new Caller());
-        _trio.Holds = _ => true; // Nothing arrives any more.
-        _trio.Post(leader, new ChangeInput(asked, new MemberChange.Remove(Others[0].Value), Principal.System));
-        _trio.RunFor(5);
-        _trio.CutOff.Add(leader);
-        _trio.Holds = _ => false;
-        _trio.RunUntil(() => !_trio.Leader.IsNone);
-        _trio.CutOff.Clear();
-        _trio.RunUntil(() => asked.Failure is not null);
-        Assert.Equal(FailureKind.Unknown, asked.Failure!.Value.Kind);
+        Array.ForEach(Followers, other => SendHandshakeToLeader(other, FeatureLevel.MembershipChanges));
+        var (leader, callback) = (_cluster.Leader, new RecordingCallback());
+        _cluster.ShouldIntercept = _ => true; // Nothing arrives any more.
+        _cluster.Post(
+            leader,
+            new MembershipChangeInput(callback, new MembershipChange.Remove(Followers[0].Value), Principal.System)
+        );
+        _cluster.RunFor(5);
+        _cluster.IsolatedMembers.Add(leader);
+        _cluster.ShouldIntercept = _ => false;
+        _cluster.RunUntil(() => !_cluster.Leader.IsNone);
+        _cluster.IsolatedMembers.Clear();
+        _cluster.RunUntil(() => callback.Failure is not null);
+        Assert.Equal(FailureKind.OutcomeUnknown, callback.Failure!.Value.Kind);
     }
 
     [Fact]
-    public void One_damaged_directory_is_let_go_and_a_second_one_is_for_people_until_the_first_member_votes_again()
+    public void Only_one_corrupt_member_is_replaced_automatically_at_a_time()
     {
-        Array.ForEach(Others, other => Tell(other, FeatureLevel.Known));
-        var (leader, first, second) = (_trio.Leader, Others[0], Others[1]);
-        _trio.CutOff.Add(first);
-        Tell(first, FeatureLevel.Known, isDamaged: true);
-        _trio.RunUntil(() => _trio[leader].Roster[first.Value]!.IsAwaited);
+        Array.ForEach(Followers, other => SendHandshakeToLeader(other, FeatureLevel.MaxSupported));
+        var (leader, first, second) = (_cluster.Leader, Followers[0], Followers[1]);
+        _cluster.IsolatedMembers.Add(first);
+        SendHandshakeToLeader(first, FeatureLevel.MaxSupported, isCorrupt: true);
+        _cluster.RunUntil(() => _cluster[leader].Configuration[first.Value]!.IsWaitingToJoin);
 
-        Tell(second, FeatureLevel.Known, isDamaged: true);
-        _trio.RunFor(1500);
-        Assert.False(_trio[leader].Roster[second.Value]!.IsAwaited); // What the first one had is nowhere else.
+        SendHandshakeToLeader(second, FeatureLevel.MaxSupported, isCorrupt: true);
+        _cluster.RunFor(1500);
+        Assert.False(_cluster[leader].Configuration[second.Value]!.IsWaitingToJoin); // What the first one had is nowhere else.
     }
 
-    private void Tell(MemberId member, int level, bool isDamaged = false) =>
-        _trio.Post(
-            _trio.Leader,
-            new GreetedInput(
-                new Hello(
+    private void SendHandshakeToLeader(MemberId member, int level, bool isCorrupt = false) =>
+        _cluster.Post(
+            _cluster.Leader,
+            new HandshakeInput(
+                new Handshake(
                     member,
-                    _trio.Leader,
-                    _trio.Roster[member.Value]!.Mark,
-                    _trio.Roster,
-                    Level: level,
-                    IsDamaged: isDamaged
+                    _cluster.Leader,
+                    _cluster.Configuration[member.Value]!.DirectoryId,
+                    _cluster.Configuration,
+                    MaxFeatureLevel: level,
+                    IsCorrupt: isCorrupt
                 )
             )
         );
 
-    private string RefusalOf(MemberChange change)
+    private string GetRejectionReason(MembershipChange change)
     {
-        var failure = Ask(change).Failure!.Value;
-        Assert.Equal(FailureKind.Refused, failure.Kind);
+        var failure = RequestChange(change).Failure!.Value;
+        Assert.Equal(FailureKind.Rejected, failure.Kind);
         return failure.Reason;
     }
 
-    private Caller Ask(MemberChange change)
+    private RecordingCallback RequestChange(MembershipChange change)
     {
-        var asked = new Caller();
-        _trio.Post(_trio.Leader, new ChangeInput(asked, change, Principal.System));
-        _trio.RunUntil(() => asked.Failure is not null || asked.Result is not null);
-        return asked;
+        var callback = new RecordingCallback();
+        _cluster.Post(_cluster.Leader, new MembershipChangeInput(callback, change, Principal.System));
+        _cluster.RunUntil(() => callback.Failure is not null || callback.Result is not null);
+        return callback;
     }
 }

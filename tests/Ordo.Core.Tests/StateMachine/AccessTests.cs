@@ -3,55 +3,64 @@ namespace Ordo.StateMachine.Tests;
 /// <summary>Who may do what, as the order says it.</summary>
 public sealed class AccessTests
 {
-    private static readonly AccessRule[] Everything = [new(Right.Admin, "")];
+    private static readonly AccessRule[] AdminRules = [new(Permission.Admin, "")];
 
-    private readonly Driver _driver = new();
+    private readonly StateDriver _driver = new();
 
-    public AccessTests() => _driver.Apply(new RaiseLevelCommand(FeatureLevel.Members));
+    public AccessTests() => _driver.Apply(new RaiseFeatureLevelCommand(FeatureLevel.MembershipChanges));
 
     [Fact]
-    public void Somebody_may_always_do_everything_once_anybody_is_known()
+    public void Last_admin_cannot_be_removed_and_first_user_must_be_an_admin()
     {
-        Assert.Equal(CommandStatus.NoAdmin, Set("shop", new AccessRule(Right.Admin, "shop.")).Status);
-        Assert.Equal(CommandStatus.Ok, Set("boss", Everything).Status);
-        Assert.Equal(CommandStatus.Ok, Set("shop", new AccessRule(Right.Take, "shop.")).Status);
-        Assert.Equal(CommandStatus.NoAdmin, Set("boss").Status);
-        Assert.Equal(CommandStatus.NotFound, Set("nobody").Status);
+        Assert.Equal(
+            CommandStatus.NoAdminRemaining,
+            SetAccess("shop", new AccessRule(Permission.Admin, "shop.")).Status
+        );
+        Assert.Equal(CommandStatus.Ok, SetAccess("boss", AdminRules).Status);
+        Assert.Equal(CommandStatus.Ok, SetAccess("shop", new AccessRule(Permission.Write, "shop.")).Status);
+        Assert.Equal(CommandStatus.NoAdminRemaining, SetAccess("boss").Status);
+        Assert.Equal(CommandStatus.NotFound, SetAccess("nobody").Status);
         Assert.Equal(["boss", "shop"], _driver.State.Access.Users.Select(user => user.Name));
     }
 
     [Fact]
-    public void The_first_admin_of_a_new_cluster_is_one_whoever_asks()
+    public void Initial_admin_is_not_created_when_a_user_exists()
     {
-        Set("boss", Everything);
-        Assert.True(_driver.Apply(new SetAccessCommand("admin", new byte[32], Everything, OnlyFirst: true)).Existed);
+        SetAccess("boss", AdminRules);
+        Assert.True(
+            _driver.Apply(new SetAccessCommand("admin", new byte[32], AdminRules, OnlyIfNoUsers: true)).AlreadyExisted
+        );
         Assert.Equal("boss", Assert.Single(_driver.State.Access.Users).Name);
     }
 
     [Fact]
-    public void A_right_includes_those_before_it_on_names_that_begin_so()
+    public void Permission_implies_lower_permissions_within_its_prefix()
     {
-        var user = new AccessUser("shop", default, [new(Right.Take, "shop."), new(Right.Read, "")]);
-        Assert.True(user.May(Right.Take, "shop.orders") && user.May(Right.Read, "other") && user.May(Right.None, ""));
+        var user = new AccessUser("shop", default, [new(Permission.Write, "shop."), new(Permission.Read, "")]);
+        Assert.True(
+            user.HasPermission(Permission.Write, "shop.orders")
+                && user.HasPermission(Permission.Read, "other")
+                && user.HasPermission(Permission.None, "")
+        );
         Assert.False(
-            user.May(Right.Admin, "shop.orders")
-                || user.May(Right.Take, "shop")
-                || user.May(Right.Take, "")
+            user.HasPermission(Permission.Admin, "shop.orders")
+                || user.HasPermission(Permission.Write, "shop")
+                || user.HasPermission(Permission.Write, "")
                 || user.IsAdmin
         );
     }
 
     [Fact]
-    public void New_rights_keep_the_token_and_a_snapshot_keeps_all()
+    public void Changing_rules_keeps_the_token_and_users_survive_a_snapshot()
     {
-        var digest = Enumerable.Range(0, 32).Select(place => (byte)place).ToArray();
-        _driver.Apply(new SetAccessCommand("boss", digest, Everything));
-        Set("boss", new AccessRule(Right.Read, "x"), Everything[0]);
-        var restored = Images.Restore(_driver.State.Image());
+        var tokenHash = Enumerable.Range(0, 32).Select(index => (byte)index).ToArray();
+        _driver.Apply(new SetAccessCommand("boss", tokenHash, AdminRules));
+        SetAccess("boss", new AccessRule(Permission.Read, "x"), AdminRules[0]);
+        var restored = SnapshotHelpers.Load(_driver.State.ToSnapshotBytes());
         Assert.Equal(_driver.State.Hash, restored.Hash);
-        Assert.Equal(digest, Assert.Single(restored.Access.Users).Digest.ToArray());
+        Assert.Equal(tokenHash, Assert.Single(restored.Access.Users).TokenHash.ToArray());
     }
 
-    private CommandResult Set(string name, params AccessRule[] rules) =>
+    private CommandResult SetAccess(string name, params AccessRule[] rules) =>
         _driver.Apply(new SetAccessCommand(name, default, rules));
 }

@@ -6,76 +6,79 @@ namespace Ordo.StateMachine.Tests;
 public sealed class CommandCodecTests
 {
     [Fact]
-    public void Every_command_reads_back_as_it_was_written() =>
-        Prop.ForAll(Generators.Envelopes.ToArbitrary(), envelope =>
-                CommandCodec.TryRead(Bytes(envelope), out var read) && IsSame(read, envelope)
+    public void Every_command_round_trips() =>
+        Prop.ForAll(CommandGenerators.Envelopes.ToArbitrary(), envelope =>
+                CommandCodec.TryRead(Encode(envelope), out var decoded) && AreEqual(decoded, envelope)
             )
             .CheckWithTestSeed();
 
     [Fact]
-    public void A_command_cut_short_or_with_something_behind_it_is_refused() =>
-        Prop.ForAll(Generators.Envelopes.ToArbitrary(), envelope =>
+    public void Rejects_a_truncated_command_or_trailing_bytes() =>
+        Prop.ForAll(CommandGenerators.Envelopes.ToArbitrary(), envelope =>
             {
-                var bytes = Bytes(envelope);
-                var cuts = Enumerable
+                var bytes = Encode(envelope);
+                var decodablePrefixes = Enumerable
                     .Range(0, bytes.Length)
                     .Count(length => CommandCodec.TryRead(bytes.AsSpan(0, length), out _));
-                return cuts == 0 && !CommandCodec.TryRead([.. bytes, 0], out _);
+                return decodablePrefixes == 0 && !CommandCodec.TryRead([.. bytes, 0], out _);
             })
             .CheckWithTestSeed();
 
     [Fact]
-    public void Any_bytes_are_read_or_refused_and_what_is_read_can_be_written_again()
+    public void Corrupted_bytes_are_rejected_or_round_trip()
     {
         var seed = (ulong)TestSeed.Get();
         var random = new SeededRandom(seed);
         for (var round = 0; round < 20_000; round++)
         {
-            var bytes = Generators.Damaged(random, Bytes(Generators.Envelope(random)));
-            if (CommandCodec.TryRead(bytes, out var read))
+            var bytes = CommandGenerators.Corrupt(random, Encode(CommandGenerators.NextEnvelope(random)));
+            if (CommandCodec.TryRead(bytes, out var decoded))
             {
                 Assert.True(
-                    CommandCodec.TryRead(Bytes(read), out var again) && IsSame(again, read),
-                    $"seed {seed}, round {round}: {read}"
+                    CommandCodec.TryRead(Encode(decoded), out var roundTripped) && AreEqual(roundTripped, decoded),
+                    $"seed {seed}, round {round}: {decoded}"
                 );
             }
         }
     }
 
     [Fact]
-    public void The_bytes_are_those_of_the_format_document()
+    public void Encoding_matches_the_documented_format()
     {
-        AssertBytes(
+        AssertEncoding(
             "01" + "02" + "03" + "E807" + "00" + "01" + "0161" + "05" + "01" + "016B",
-            new NextCommand("a", 5, true, "k")
+            new NextIdsCommand("a", 5, true, "k")
         );
-        AssertBytes(
+        AssertEncoding(
             "01" + "02" + "03" + "E807" + "00" + "01" + "0161" + "01" + "00" + "00",
-            new NextCommand("a", 1, false)
+            new NextIdsCommand("a", 1, false)
         );
-        AssertBytes(
+        AssertEncoding(
             "01" + "02" + "03" + "E807" + "00" + "02" + "0161" + "0A" + "02" + "E807",
             new CreateSequenceCommand("a", 10, 2, 1000)
         );
-        AssertBytes(
+        AssertEncoding(
             "01" + "02" + "03" + "E807" + "00" + "02" + "0161" + "00" + "01" + "00",
             new CreateSequenceCommand("a", 0)
         );
-        AssertBytes("01" + "02" + "03" + "E807" + "00" + "03" + "0161", new RemoveSequenceCommand("a"));
-        AssertBytes("01" + "02" + "03" + "E807" + "00" + "04" + "0161" + "E807", new SetKeyRetentionCommand("a", 1000));
-        AssertBytes("01" + "02" + "03" + "E807" + "00" + "10", new OpenSessionCommand());
-        AssertBytes(
+        AssertEncoding("01" + "02" + "03" + "E807" + "00" + "03" + "0161", new RemoveSequenceCommand("a"));
+        AssertEncoding(
+            "01" + "02" + "03" + "E807" + "00" + "04" + "0161" + "E807",
+            new SetKeyRetentionCommand("a", 1000)
+        );
+        AssertEncoding("01" + "02" + "03" + "E807" + "00" + "10", new OpenSessionCommand());
+        AssertEncoding(
             "01" + "02" + "03" + "E807" + "01070605" + "11" + "07",
             new CloseSessionCommand(7),
-            new SessionPlace(7, 6, 5)
+            new SessionRequestId(7, 6, 5)
         );
     }
 
     [Fact]
-    public void The_bytes_of_commands_of_the_second_level_are_those_of_the_format_document()
+    public void Level_2_encoding_matches_the_documented_format()
     {
-        AssertBytes("01" + "02" + "03" + "E807" + "00" + "20" + "02", new RaiseLevelCommand(2));
-        AssertTopicBytes(
+        AssertEncoding("01" + "02" + "03" + "E807" + "00" + "20" + "02", new RaiseFeatureLevelCommand(2));
+        AssertTopicEncoding(
             "30" + "0161" + "01" + "016B" + "02" + "0174" + "03010203" + "00" + "00",
             new PublishCommand(
                 "a",
@@ -84,20 +87,23 @@ public sealed class CommandCodecTests
                 "k"
             )
         );
-        AssertTopicBytes(
+        AssertTopicEncoding(
             "31" + "0161" + "01" + "05" + "E807" + "00" + "01",
-            new SetTopicCommand("a", new TopicLimits(5, 1000, OnlyCovered: true), Change: true)
+            new SetTopicCommand("a", new TopicRetention(5, 1000, RequireCheckpoint: true), IsUpdate: true)
         );
-        AssertTopicBytes("32" + "0161", new RemoveTopicCommand("a"));
-        AssertTopicBytes("33" + "0161" + "0172" + "07" + "00" + "09", new MoveReaderCommand("a", "r", 7, Id: 9));
-        AssertTopicBytes("34" + "0161" + "07" + "00", new SkipMessageCommand("a", 7));
-        AssertTopicBytes(
+        AssertTopicEncoding("32" + "0161", new RemoveTopicCommand("a"));
+        AssertTopicEncoding(
+            "33" + "0161" + "0172" + "07" + "00" + "09",
+            new SetConsumerOffsetCommand("a", "r", 7, TopicId: 9)
+        );
+        AssertTopicEncoding("34" + "0161" + "07" + "00", new SkipMessageCommand("a", 7));
+        AssertTopicEncoding(
             "35" + "0161" + "0900000000000000" + "01" + "020506",
             new CheckpointPartCommand("a", 9, 1, new byte[] { 5, 6 })
         );
-        AssertTopicBytes(
+        AssertTopicEncoding(
             "36" + "0161" + "0900000000000000" + "02" + "07" + "05",
-            new SealCheckpointCommand("a", 9, 2, 7, Id: 5)
+            new SealCheckpointCommand("a", 9, 2, 7, TopicId: 5)
         );
     }
 
@@ -106,66 +112,72 @@ public sealed class CommandCodecTests
     [InlineData(PrincipalKind.Anonymous, 0, "04")]
     [InlineData(PrincipalKind.Token, 9, "0809")]
     [InlineData(PrincipalKind.Certificate, 9, "0C09")]
-    public void The_bytes_of_a_principal_are_those_of_the_format_document(PrincipalKind kind, ulong id, string hex)
+    public void Principal_encoding_matches_the_documented_format(PrincipalKind kind, ulong id, string hex)
     {
         var origin = new Origin(new MemberId(1), 2, 3);
-        var command = new SetQuotasCommand(new Quotas(5, 6), OnlyLower: true);
+        var command = new SetQuotasCommand(new Quotas(5, 6), OnlyIfLower: true);
         var envelope = new CommandEnvelope(origin, 0, null, command, Principal: new Principal(kind, id));
-        Assert.Equal("01020300" + hex + "60050601", Convert.ToHexString(Bytes(envelope)));
+        Assert.Equal("01020300" + hex + "60050601", Convert.ToHexString(Encode(envelope)));
     }
 
     [Fact]
-    public void The_front_end_and_the_state_machine_check_permissions_on_the_same_name() =>
-        Prop.ForAll(Generators.Envelopes.ToArbitrary(), envelope =>
-                CommandView.TryRead(Bytes(envelope), out var view)
-                && System.Text.Encoding.ASCII.GetString(view.TargetName) == Permissions.Of(envelope.Command).Name
+    public void Front_end_and_state_machine_authorize_the_same_name() =>
+        Prop.ForAll(CommandGenerators.Envelopes.ToArbitrary(), envelope =>
+                EncodedCommand.TryRead(Encode(envelope), out var encoded)
+                && System.Text.Encoding.ASCII.GetString(encoded.TargetName)
+                    == CommandPermissions.GetRequired(envelope.Command).Name
             )
             .CheckWithTestSeed();
 
     [Fact]
-    public void What_is_outside_its_limits_is_not_written()
+    public void Encode_rejects_out_of_range_values()
     {
         var origin = new Origin(new MemberId(1), 1, 1);
-        var next = new NextCommand("a");
-        Refused(new Origin(MemberId.None, 1, 1), 0, null, next);
-        Refused(new Origin(new MemberId(256), 1, 1), 0, null, next);
-        Refused(new Origin(new MemberId(1), 0, 1), 0, null, next);
-        Refused(new Origin(new MemberId(1), 1, 0), 0, null, next);
-        Refused(origin, -1, null, next);
-        Refused(origin, CommandCodec.MaxTimeMs + 1, null, next);
-        Refused(origin, 0, new SessionPlace(0, 1, 1), next);
-        Refused(origin, 0, new SessionPlace(1, 1, 0), next);
-        Refused(origin, 0, new SessionPlace(1, 1, 2), next);
-        Refused(origin, 0, null, next with { Name = "no spaces" });
-        Refused(origin, 0, null, next with { Count = 0 });
-        Refused(origin, 0, null, next with { Key = "" });
-        Refused(origin, 0, null, new CreateSequenceCommand("a", KeyRetentionMs: 0));
-        Refused(origin, 0, null, new SetKeyRetentionCommand("a", 999));
-        Refused(origin, 0, null, new CloseSessionCommand(0));
-        Refused(origin, 0, null, new RaiseLevelCommand(1));
-        Refused(origin, 0, null, new RaiseLevelCommand(FeatureLevel.Known + 1));
-        Refused(origin, 0, null, new PublishCommand("a", []));
-        Refused(
+        var next = new NextIdsCommand("a");
+        AssertEncodeThrows(new Origin(MemberId.None, 1, 1), 0, null, next);
+        AssertEncodeThrows(new Origin(new MemberId(256), 1, 1), 0, null, next);
+        AssertEncodeThrows(new Origin(new MemberId(1), 0, 1), 0, null, next);
+        AssertEncodeThrows(new Origin(new MemberId(1), 1, 0), 0, null, next);
+        AssertEncodeThrows(origin, -1, null, next);
+        AssertEncodeThrows(origin, CommandCodec.MaxTimeMs + 1, null, next);
+        AssertEncodeThrows(origin, 0, new SessionRequestId(0, 1, 1), next);
+        AssertEncodeThrows(origin, 0, new SessionRequestId(1, 1, 0), next);
+        AssertEncodeThrows(origin, 0, new SessionRequestId(1, 1, 2), next);
+        AssertEncodeThrows(origin, 0, null, next with { Name = "no spaces" });
+        AssertEncodeThrows(origin, 0, null, next with { Count = 0 });
+        AssertEncodeThrows(origin, 0, null, next with { IdempotencyKey = "" });
+        AssertEncodeThrows(origin, 0, null, new CreateSequenceCommand("a", KeyRetentionMs: 0));
+        AssertEncodeThrows(origin, 0, null, new SetKeyRetentionCommand("a", 999));
+        AssertEncodeThrows(origin, 0, null, new CloseSessionCommand(0));
+        AssertEncodeThrows(origin, 0, null, new RaiseFeatureLevelCommand(1));
+        AssertEncodeThrows(origin, 0, null, new RaiseFeatureLevelCommand(FeatureLevel.MaxSupported + 1));
+        AssertEncodeThrows(origin, 0, null, new PublishCommand("a", []));
+        AssertEncodeThrows(
             origin,
             0,
             null,
             new PublishCommand("a", [new MessageContent(new byte[TopicRules.MaxMessageBytes + 1])])
         );
-        Refused(origin, 0, null, new PublishCommand("a", [new MessageContent(new byte[1], "text\n")]));
-        Refused(
+        AssertEncodeThrows(origin, 0, null, new PublishCommand("a", [new MessageContent(new byte[1], "text\n")]));
+        AssertEncodeThrows(
             origin,
             0,
             null,
             new PublishCommand("a", [new MessageContent(new byte[600_000]), new MessageContent(new byte[600_000])])
         );
-        Refused(origin, 0, null, new SetTopicCommand("a", new TopicLimits(-1)));
-        Refused(origin, 0, null, new MoveReaderCommand("a", "r", -1));
-        Refused(origin, 0, null, new MoveReaderCommand("a", "", 1));
-        Refused(origin, 0, null, new SkipMessageCommand("a", 0));
-        Refused(origin, 0, null, new CheckpointPartCommand("a", 1, -1, default));
-        Refused(origin, 0, null, new CheckpointPartCommand("a", 1, 0, new byte[TopicRules.MaxPartBytes + 1]));
-        Refused(origin, 0, null, new SealCheckpointCommand("a", 1, -1, 1));
-        Refused(origin, 0, null, new SealCheckpointCommand("a", 1, 1, 0));
+        AssertEncodeThrows(origin, 0, null, new SetTopicCommand("a", new TopicRetention(-1)));
+        AssertEncodeThrows(origin, 0, null, new SetConsumerOffsetCommand("a", "r", -1));
+        AssertEncodeThrows(origin, 0, null, new SetConsumerOffsetCommand("a", "", 1));
+        AssertEncodeThrows(origin, 0, null, new SkipMessageCommand("a", 0));
+        AssertEncodeThrows(origin, 0, null, new CheckpointPartCommand("a", 1, -1, default));
+        AssertEncodeThrows(
+            origin,
+            0,
+            null,
+            new CheckpointPartCommand("a", 1, 0, new byte[TopicRules.MaxCheckpointPartBytes + 1])
+        );
+        AssertEncodeThrows(origin, 0, null, new SealCheckpointCommand("a", 1, -1, 1));
+        AssertEncodeThrows(origin, 0, null, new SealCheckpointCommand("a", 1, 1, 0));
     }
 
     [Theory]
@@ -202,42 +214,42 @@ public sealed class CommandCodecTests
     [InlineData("01020300" + "0200" + "30" + "0161" + "01" + "00" + "01" + "010A" + "00")] // a new line as type
     [InlineData("01020300" + "0200" + "33" + "0161" + "00" + "01" + "00")] // a reader without a name
     [InlineData("01020300" + "0200" + "34" + "0161" + "00")] // offset 0
-    public void What_is_malformed_is_refused(string hex) =>
+    public void Rejects_malformed_bytes(string hex) =>
         Assert.False(CommandCodec.TryRead(Convert.FromHexString(hex), out _));
 
     [Fact]
-    public void A_command_longer_than_the_limit_is_refused() =>
+    public void Rejects_a_command_longer_than_the_limit() =>
         Assert.False(CommandCodec.TryRead(new byte[CommandCodec.MaxBytes + 1], out _));
 
-    private static void Refused(Origin origin, long timeMs, SessionPlace? session, Command command) =>
+    private static void AssertEncodeThrows(Origin origin, long timeMs, SessionRequestId? session, Command command) =>
         Assert.Throws<ArgumentException>(() => CommandCodec.Encode(new ByteWriter(), origin, timeMs, session, command));
 
-    private static void AssertBytes(string hex, Command command, SessionPlace? session = null)
+    private static void AssertEncoding(string hex, Command command, SessionRequestId? session = null)
     {
         var envelope = new CommandEnvelope(new Origin(new MemberId(1), 2, 3), 1000, session, command);
-        Assert.Equal(hex, Convert.ToHexString(Bytes(envelope)));
-        AssertRead(hex, command, session);
+        Assert.Equal(hex, Convert.ToHexString(Encode(envelope)));
+        AssertDecodes(hex, command, session);
     }
 
-    private static void AssertTopicBytes(string hex, Command command)
+    private static void AssertTopicEncoding(string hex, Command command)
     {
-        var envelope = new CommandEnvelope(new Origin(new MemberId(1), 2, 3), 1000, null, command, ClockMs: 2000);
-        var bytes = Bytes(envelope);
+        var envelope = new CommandEnvelope(new Origin(new MemberId(1), 2, 3), 1000, null, command, WallClockMs: 2000);
+        var bytes = Encode(envelope);
         Assert.Equal("01" + "02" + "03" + "E807" + "02" + "D00F" + hex, Convert.ToHexString(bytes));
-        Assert.True(CommandCodec.TryRead(bytes, out var read) && IsSame(read, envelope));
+        Assert.True(CommandCodec.TryRead(bytes, out var decoded) && AreEqual(decoded, envelope));
     }
 
-    private static void AssertRead(string hex, Command command, SessionPlace? session = null)
+    private static void AssertDecodes(string hex, Command command, SessionRequestId? session = null)
     {
-        Assert.True(CommandCodec.TryRead(Convert.FromHexString(hex), out var read));
-        Assert.Equal(new CommandEnvelope(new Origin(new MemberId(1), 2, 3), 1000, session, command), read);
+        Assert.True(CommandCodec.TryRead(Convert.FromHexString(hex), out var decoded));
+        Assert.Equal(new CommandEnvelope(new Origin(new MemberId(1), 2, 3), 1000, session, command), decoded);
     }
 
     /// <summary>Compares the bytes, since some commands hold lists.</summary>
-    private static bool IsSame(CommandEnvelope one, CommandEnvelope other) =>
-        one.Command.GetType() == other.Command.GetType() && Bytes(one).AsSpan().SequenceEqual(Bytes(other));
+    private static bool AreEqual(CommandEnvelope left, CommandEnvelope right) =>
+        left.Command.GetType() == right.Command.GetType() && Encode(left).AsSpan().SequenceEqual(Encode(right));
 
-    private static byte[] Bytes(CommandEnvelope envelope)
+    private static byte[] Encode(CommandEnvelope envelope)
     {
         var writer = new ByteWriter();
         CommandCodec.Encode(
@@ -246,7 +258,7 @@ public sealed class CommandCodecTests
             envelope.TimeMs,
             envelope.Session,
             envelope.Command,
-            envelope.ClockMs,
+            envelope.WallClockMs,
             envelope.Principal
         );
         return writer.ToArray();

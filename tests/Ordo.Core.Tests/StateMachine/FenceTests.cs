@@ -3,42 +3,42 @@ namespace Ordo.StateMachine.Tests;
 /// <summary>After a restore, every sequence and period stays fenced until a release covers it.</summary>
 public sealed class FenceTests
 {
-    private const string Fenced = nameof(CommandStatus.Restored);
+    private const string Fenced = nameof(CommandStatus.FencedAfterRestore);
 
     private static readonly DateOnly September = new(2026, 9, 30);
     private static readonly DateOnly October = new(2026, 10, 31);
     private static readonly DateOnly November = new(2026, 11, 30);
     private static readonly DateOnly December = new(2026, 12, 1);
-    private static readonly ReleaseCommand NothingWasIssued = new("");
-    private static readonly ReleaseCommand AllowNewNames = new("") { AllowNew = true };
+    private static readonly ReleaseFenceCommand ReleaseAll = new("");
+    private static readonly ReleaseFenceCommand AllowNewNames = new("") { AllowNew = true };
 
-    private Driver _driver = new();
+    private StateDriver _driver = new();
 
     public FenceTests()
     {
-        Apply(new RaiseLevelCommand(FeatureLevel.Registers));
-        Apply(Monthly("inv"));
+        Apply(new RaiseFeatureLevelCommand(FeatureLevel.Registers));
+        Apply(CreateMonthlyRegister("inv"));
         Issue(September);
         Issue(October, key: "order-1");
-        _driver.Next("ids", 10);
+        _driver.NextIds("ids", 10);
     }
 
     [Fact]
-    public void Stating_one_period_releases_neither_known_nor_unknown_other_periods()
+    public void Releasing_one_period_leaves_other_periods_fenced()
     {
-        Restore();
-        State("INV-202612-001");
+        RestoreFromBackup();
+        ReleaseWithLastNumbers("INV-202612-001");
         Assert.Equal([Fenced, Fenced, "INV-202612-002"], [Issue(October), Issue(November), Issue(December)]);
         Assert.Equal("INV-202610-001", Issue(October, key: "order-1"));
 
-        State("INV-202611-000");
+        ReleaseWithLastNumbers("INV-202611-000");
         Assert.Equal("INV-202611-001", Issue(November));
     }
 
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void Skipping_IDs_does_not_release_a_sequence_that_was_created_after_the_restore(bool isRemovedInBackup)
+    public void Skipping_IDs_does_not_release_a_sequence_created_after_the_restore(bool isRemovedInBackup)
     {
         var remove = new RemoveSequenceCommand("ids");
         if (isRemovedInBackup)
@@ -46,22 +46,22 @@ public sealed class FenceTests
             Apply(remove);
         }
 
-        Restore();
+        RestoreFromBackup();
         Apply(remove);
         Apply(new CreateSequenceCommand("ids"));
 
-        Apply(new ReleaseCommand("", Advance: 2));
-        Assert.Equal(Fenced, Next("ids"));
+        Apply(new ReleaseFenceCommand("", SkipCount: 2));
+        Assert.Equal(Fenced, NextId("ids"));
 
-        Apply(new ReleaseCommand("ids", Above: 12));
-        Assert.Equal("13", Next("ids"));
+        Apply(new ReleaseFenceCommand("ids", LastUsedId: 12));
+        Assert.Equal("13", NextId("ids"));
     }
 
     [Fact]
     public void Reopening_a_period_does_not_release_it()
     {
-        Restore();
-        State("INV-202612-001");
+        RestoreFromBackup();
+        ReleaseWithLastNumbers("INV-202612-001");
         foreach (var period in new[] { "2026-10", "2026-11" })
         {
             Apply(new ClosePeriodCommand("inv", period));
@@ -72,14 +72,14 @@ public sealed class FenceTests
     }
 
     [Fact]
-    public void A_release_keeps_closed_periods_and_voids()
+    public void Release_keeps_closed_periods_and_voided_numbers()
     {
         Apply(new ClosePeriodCommand("inv", "2026-09"));
         Apply(new VoidNumberCommand("inv", "INV-202610-001", "paid elsewhere"));
-        Restore();
-        State("INV-202609-004", "INV-202610-001");
+        RestoreFromBackup();
+        ReleaseWithLastNumbers("INV-202609-004", "INV-202610-001");
         Assert.Equal(nameof(CommandStatus.PeriodClosed), Issue(September));
-        Assert.Equal(nameof(CommandStatus.NumberVoid), Issue(October, key: "order-1"));
+        Assert.Equal(nameof(CommandStatus.NumberVoided), Issue(October, key: "order-1"));
 
         Apply(new ClosePeriodCommand("inv", "2026-09", IsClosed: false));
         Assert.Equal("INV-202609-005", Issue(September));
@@ -88,74 +88,74 @@ public sealed class FenceTests
     [Fact]
     public void Allowing_new_periods_leaves_the_periods_of_the_backup_fenced()
     {
-        Restore();
-        Apply(new ReleaseCommand("inv") { AllowNew = true });
+        RestoreFromBackup();
+        Apply(new ReleaseFenceCommand("inv") { AllowNew = true });
         Assert.Equal([Fenced, "INV-202612-001"], [Issue(October), Issue(December)]);
-        Assert.Equal(CommandStatus.NoRegister, Apply(new ReleaseCommand("ids") { AllowNew = true }));
-        Assert.Equal(CommandStatus.NotFound, Apply(new ReleaseCommand("other") { AllowNew = true }));
-        Assert.Equal([Fenced, Fenced], [Next("ids"), Next("other")]);
+        Assert.Equal(CommandStatus.RegisterNotFound, Apply(new ReleaseFenceCommand("ids") { AllowNew = true }));
+        Assert.Equal(CommandStatus.NotFound, Apply(new ReleaseFenceCommand("other") { AllowNew = true }));
+        Assert.Equal([Fenced, Fenced], [NextId("ids"), NextId("other")]);
     }
 
     [Fact]
-    public void Allowing_new_names_releases_nothing_that_is_known_to_have_been_in_use()
+    public void Allowing_new_names_does_not_release_names_known_to_be_used()
     {
-        _driver.Next("gone");
+        _driver.NextIds("gone");
         Apply(new RemoveSequenceCommand("gone"));
-        Restore();
-        Apply(Monthly("later"));
-        Apply(new ReleaseCommand("later") { Numbers = ["INV-202612-007"] });
+        RestoreFromBackup();
+        Apply(CreateMonthlyRegister("later"));
+        Apply(new ReleaseFenceCommand("later") { LastUsedNumbers = ["INV-202612-007"] });
         Apply(new CreateSequenceCommand("declared"));
 
         Apply(AllowNewNames);
-        Apply(Monthly("new"));
+        Apply(CreateMonthlyRegister("new"));
         Apply(new CreateSequenceCommand("gone"));
-        Assert.Equal(["1", "1", "INV-202611-001"], [Next("fresh"), Next("declared"), Issue(November, "new")]);
-        Assert.All([Next("ids"), Next("gone"), Issue(October), Issue(November), Issue(November, "later")], result =>
+        Assert.Equal(["1", "1", "INV-202611-001"], [NextId("fresh"), NextId("declared"), Issue(November, "new")]);
+        Assert.All([NextId("ids"), NextId("gone"), Issue(October), Issue(November), Issue(November, "later")], result =>
             Assert.Equal(Fenced, result)
         );
     }
 
     [Fact]
-    public void Skipping_IDs_does_not_release_a_name_that_the_backup_does_not_know()
+    public void Skipping_IDs_does_not_release_a_name_missing_from_the_backup()
     {
-        Restore();
+        RestoreFromBackup();
         Apply(new CreateSequenceCommand("declared"));
-        Assert.Equal(CommandStatus.NotFound, Apply(new ReleaseCommand("later", Advance: 100)));
-        Apply(new ReleaseCommand("", Advance: 100));
-        Assert.Equal(["111", Fenced, Fenced], [Next("ids"), Next("later"), Next("declared")]);
+        Assert.Equal(CommandStatus.NotFound, Apply(new ReleaseFenceCommand("later", SkipCount: 100)));
+        Apply(new ReleaseFenceCommand("", SkipCount: 100));
+        Assert.Equal(["111", Fenced, Fenced], [NextId("ids"), NextId("later"), NextId("declared")]);
     }
 
     [Fact]
-    public void An_application_can_still_declare_a_sequence_that_a_release_created()
+    public void Sequence_created_by_a_release_can_still_be_declared()
     {
-        Restore();
-        Apply(new ReleaseCommand("later", Above: 70));
+        RestoreFromBackup();
+        Apply(new ReleaseFenceCommand("later", LastUsedId: 70));
         Assert.Equal(CommandStatus.Ok, Apply(new CreateSequenceCommand("later")));
-        Assert.Equal("71", Next("later"));
+        Assert.Equal("71", NextId("later"));
     }
 
     [Theory]
     [InlineData(0)]
     [InlineData(100)]
-    public void Fences_in_a_backup_survive_a_statement_about_the_time_after_that_backup(long advance)
+    public void Inherited_fences_survive_a_release_of_all_names(long skipCount)
     {
-        _driver.Next("stated");
-        Restore();
-        Apply(new ReleaseCommand("stated", Above: 5));
-        State("INV-202610-003");
+        _driver.NextIds("stated");
+        RestoreFromBackup();
+        Apply(new ReleaseFenceCommand("stated", LastUsedId: 5));
+        ReleaseWithLastNumbers("INV-202610-003");
 
-        Restore();
-        Assert.Equal([Fenced, Fenced], [Next("stated"), Issue(October)]);
-        Apply(new ReleaseCommand("", Advance: advance));
-        Apply(new ReleaseCommand("", Advance: advance));
-        Assert.Equal($"{6 + advance}", Next("stated"));
-        Assert.Equal(advance == 0 ? "INV-202610-004" : Fenced, Issue(October));
-        Assert.All([Next("ids"), Next("unknown"), Issue(September), Issue(November)], result =>
+        RestoreFromBackup();
+        Assert.Equal([Fenced, Fenced], [NextId("stated"), Issue(October)]);
+        Apply(new ReleaseFenceCommand("", SkipCount: skipCount));
+        Apply(new ReleaseFenceCommand("", SkipCount: skipCount));
+        Assert.Equal($"{6 + skipCount}", NextId("stated"));
+        Assert.Equal(skipCount == 0 ? "INV-202610-004" : Fenced, Issue(October));
+        Assert.All([NextId("ids"), NextId("unknown"), Issue(September), Issue(November)], result =>
             Assert.Equal(Fenced, result)
         );
 
-        Apply(new ReleaseCommand("ids", Above: 20));
-        Assert.Equal("21", Next("ids"));
+        Apply(new ReleaseFenceCommand("ids", LastUsedId: 20));
+        Assert.Equal("21", NextId("ids"));
     }
 
     [Theory]
@@ -163,30 +163,30 @@ public sealed class FenceTests
     [InlineData("ids", 1)]
     [InlineData("inv", 0)]
     [InlineData("unknown", 0)]
-    public void A_release_of_one_name_without_a_last_number_does_not_lift_an_inherited_fence(string name, long advance)
+    public void Release_without_a_last_number_does_not_lift_an_inherited_fence(string name, long skipCount)
     {
-        Restore();
-        Apply(new ReleaseCommand("inv") { AllowNew = true }); // Only its known periods stay fenced.
-        Restore();
-        Assert.Equal(CommandStatus.Restored, Apply(new ReleaseCommand(name, Advance: advance)));
-        Assert.Equal([Fenced, Fenced, Fenced], [Next("ids"), Next("unknown"), Issue(October)]);
+        RestoreFromBackup();
+        Apply(new ReleaseFenceCommand("inv") { AllowNew = true }); // Only its known periods stay fenced.
+        RestoreFromBackup();
+        Assert.Equal(CommandStatus.FencedAfterRestore, Apply(new ReleaseFenceCommand(name, SkipCount: skipCount)));
+        Assert.Equal([Fenced, Fenced, Fenced], [NextId("ids"), NextId("unknown"), Issue(October)]);
     }
 
     [Fact]
-    public void What_never_issued_a_number_can_be_released_from_an_inherited_fence()
+    public void Never_used_name_can_be_released_from_an_inherited_fence()
     {
         Apply(new CreateSequenceCommand("unused"));
-        Apply(Monthly("empty"));
-        Restore();
-        Restore();
+        Apply(CreateMonthlyRegister("empty"));
+        RestoreFromBackup();
+        RestoreFromBackup();
         Assert.All(["unused", "empty", "unknown"], name =>
-            Assert.Equal(CommandStatus.Ok, Apply(new ReleaseCommand(name) { NeverUsed = true }))
+            Assert.Equal(CommandStatus.Ok, Apply(new ReleaseFenceCommand(name) { NeverUsed = true }))
         );
         Assert.All(["ids", "inv"], name =>
-            Assert.Equal(CommandStatus.Differs, Apply(new ReleaseCommand(name) { NeverUsed = true }))
+            Assert.Equal(CommandStatus.ConfigurationMismatch, Apply(new ReleaseFenceCommand(name) { NeverUsed = true }))
         );
-        State("INV-202611-000");
-        Assert.Equal(["1", "1", Fenced], [Next("unused"), Next("unknown"), Next("ids")]);
+        ReleaseWithLastNumbers("INV-202611-000");
+        Assert.Equal(["1", "1", Fenced], [NextId("unused"), NextId("unknown"), NextId("ids")]);
         Assert.Equal(["INV-202611-001", "INV-202611-001"], [Issue(November, "empty"), Issue(November)]);
     }
 
@@ -195,64 +195,64 @@ public sealed class FenceTests
     [InlineData(true)]
     public void Removing_a_sequence_with_assumed_settings_fences_its_name_again(bool restoresAgain)
     {
-        Restore();
-        Apply(new ReleaseCommand("dig", Above: 2026003));
+        RestoreFromBackup();
+        Apply(new ReleaseFenceCommand("dig", LastUsedId: 2026003));
         Apply(AllowNewNames);
         if (restoresAgain)
         {
-            Restore();
-            Apply(NothingWasIssued);
+            RestoreFromBackup();
+            Apply(ReleaseAll);
         }
 
         Apply(new RemoveSequenceCommand("dig"));
         Apply(new CreateRegisterCommand("dig", "{yyyy}{id:000}", new PeriodRule(PeriodKind.Year)));
-        Apply(NothingWasIssued);
+        Apply(ReleaseAll);
         Assert.Equal(Fenced, Issue(December, "dig"));
 
-        Apply(new ReleaseCommand("dig", Above: 2026003));
+        Apply(new ReleaseFenceCommand("dig", LastUsedId: 2026003));
         Assert.Equal("2026004", Issue(December, "dig"));
     }
 
     [Fact]
     public void Recreating_a_sequence_does_not_lift_a_fence()
     {
-        Restore();
+        RestoreFromBackup();
         Apply(AllowNewNames);
-        Apply(new ReleaseCommand("inv") { AllowNew = true });
-        State("INV-202601-002"); // January begins on the same day as the year below.
-        Apply(new ArchiveCommand("inv", "", _driver.State.Position));
+        Apply(new ReleaseFenceCommand("inv") { AllowNew = true });
+        ReleaseWithLastNumbers("INV-202601-002"); // January begins on the same day as the year below.
+        Apply(new ArchiveNumbersCommand("inv", "", _driver.State.Position));
         Assert.Equal(CommandStatus.Ok, Apply(new RemoveSequenceCommand("inv")));
         Apply(new RemoveSequenceCommand("ids"));
 
         Apply(new CreateRegisterCommand("inv", "INV-{yyyy}-{id}", new PeriodRule(PeriodKind.Year)));
         Apply(new CreateSequenceCommand("ids"));
-        Assert.Equal([Fenced, Fenced], [Issue(October), Next("ids")]);
-        State("INV-2026-9");
+        Assert.Equal([Fenced, Fenced], [Issue(October), NextId("ids")]);
+        ReleaseWithLastNumbers("INV-2026-9");
         Assert.Equal("INV-2026-10", Issue(October));
     }
 
     [Theory]
     [InlineData(5, CommandStatus.NotFound)]
     [InlineData(10, CommandStatus.Ok)]
-    public void A_removed_name_stays_fenced_until_its_last_ID_can_be_recorded(long last, CommandStatus status)
+    public void Removed_name_stays_fenced_until_its_last_ID_can_be_recorded(long lastUsedId, CommandStatus status)
     {
         Apply(new RemoveSequenceCommand("ids"));
-        Restore();
-        Assert.Equal(status, Apply(new ReleaseCommand("ids", Above: last)));
+        RestoreFromBackup();
+        Assert.Equal(status, Apply(new ReleaseFenceCommand("ids", LastUsedId: lastUsedId)));
         Apply(new CreateSequenceCommand("ids"));
-        Assert.Equal(Fenced, Next("ids"));
+        Assert.Equal(Fenced, NextId("ids"));
 
-        Apply(new ReleaseCommand("ids", Above: last));
-        Assert.Equal($"{last + 1}", Next("ids"));
+        Apply(new ReleaseFenceCommand("ids", LastUsedId: lastUsedId));
+        Assert.Equal($"{lastUsedId + 1}", NextId("ids"));
     }
 
     [Fact]
-    public void A_format_change_after_the_backup_is_repeated_before_its_numbers_are_stated()
+    public void Format_change_must_be_repeated_before_releasing_its_numbers()
     {
-        Restore();
-        var newFormat = new ReleaseCommand("inv") { Numbers = ["RE-202612-005"] };
-        Assert.Equal(CommandStatus.NoNumber, Apply(newFormat));
-        State("INV-202611-002");
+        RestoreFromBackup();
+        var newFormat = new ReleaseFenceCommand("inv") { LastUsedNumbers = ["RE-202612-005"] };
+        Assert.Equal(CommandStatus.NumberNotFound, Apply(newFormat));
+        ReleaseWithLastNumbers("INV-202611-002");
         Apply(new SetFormatCommand("inv", "RE-{yyyy}{MM}-{id:000}"));
         Assert.Equal(Fenced, Issue(December));
 
@@ -261,68 +261,68 @@ public sealed class FenceTests
     }
 
     [Fact]
-    public void Nothing_is_left_of_the_fences_once_everything_is_released()
+    public void Fence_table_is_empty_after_everything_is_released()
     {
-        Restore();
-        State("INV-202610-001");
-        Apply(new ReleaseCommand("ids"));
-        Apply(NothingWasIssued);
+        RestoreFromBackup();
+        ReleaseWithLastNumbers("INV-202610-001");
+        Apply(new ReleaseFenceCommand("ids"));
+        Apply(ReleaseAll);
         Assert.True(_driver.State.Sequences.Fences.IsEmpty);
         Assert.Equal("INV-202611-001", Issue(November));
     }
 
     [Fact]
-    public void Releasing_and_removing_new_sequences_cannot_grow_the_fence_table_without_limit()
+    public void Fence_table_stays_bounded_when_sequences_are_released_and_removed()
     {
         var state = new OrdoState(new StateLimits { MaxSequences = 4 });
-        state.BeginAnew([1, 2, 3], 1_800_000_000_000);
-        var driver = new Driver(state);
+        state.ResetForRestore([1, 2, 3], 1_800_000_000_000);
+        var driver = new StateDriver(state);
         CommandStatus CreateReleaseAndRemove(int number)
         {
             driver.Apply(new CreateSequenceCommand($"s{number}"));
-            var status = driver.Apply(new ReleaseCommand($"s{number}", Above: 5)).Status;
+            var status = driver.Apply(new ReleaseFenceCommand($"s{number}", LastUsedId: 5)).Status;
             driver.Apply(new RemoveSequenceCommand($"s{number}"));
             return status;
         }
 
         Assert.All(Enumerable.Range(1, 8), number => Assert.Equal(CommandStatus.Ok, CreateReleaseAndRemove(number)));
-        Assert.Equal(CommandStatus.SequencesFull, CreateReleaseAndRemove(9));
+        Assert.Equal(CommandStatus.SequenceQuotaExceeded, CreateReleaseAndRemove(9));
 
         driver.Apply(AllowNewNames);
         Assert.Equal(CommandStatus.Ok, CreateReleaseAndRemove(10));
     }
 
-    private static CreateRegisterCommand Monthly(string name) =>
+    private static CreateRegisterCommand CreateMonthlyRegister(string name) =>
         new(name, "INV-{yyyy}{MM}-{id:000}", new PeriodRule(PeriodKind.Month));
 
-    private void Restore()
+    private void RestoreFromBackup()
     {
-        var state = Images.Restore(_driver.State.Image());
-        state.BeginAnew([1, 2, 3], 1_800_000_000_000);
-        _driver = new Driver(state);
+        var state = SnapshotHelpers.Load(_driver.State.ToSnapshotBytes());
+        state.ResetForRestore([1, 2, 3], 1_800_000_000_000);
+        _driver = new StateDriver(state);
     }
 
     /// <summary>Applies a command, and continues from a snapshot of the result.</summary>
     private CommandStatus Apply(Command command)
     {
         var status = _driver.Apply(command).Status;
-        _driver = new Driver(Images.Restore(_driver.State.Image()));
+        _driver = new StateDriver(SnapshotHelpers.Load(_driver.State.ToSnapshotBytes()));
         return status;
     }
 
-    private void State(params string[] lastNumbers) =>
-        Assert.Equal(CommandStatus.Ok, Apply(new ReleaseCommand("inv") { Numbers = lastNumbers }));
+    private void ReleaseWithLastNumbers(params string[] lastNumbers) =>
+        Assert.Equal(CommandStatus.Ok, Apply(new ReleaseFenceCommand("inv") { LastUsedNumbers = lastNumbers }));
 
     /// <summary>Returns the printed number, or the status of the rejection.</summary>
     private string Issue(DateOnly date, string name = "inv", string? key = null)
     {
-        var result = _driver.Apply(new IssueCommand(name, date, Key: key));
-        return result.Status == CommandStatus.Ok ? result.Form!.TextOf(result.First) : $"{result.Status}";
+        var result = _driver.Apply(new IssueNumbersCommand(name, date, IdempotencyKey: key));
+        return result.Status == CommandStatus.Ok ? result.Template!.Format(result.FirstValue) : $"{result.Status}";
     }
 
-    private string Next(string name)
+    private string NextId(string name)
     {
-        var result = _driver.Next(name);
-        return result.Status == CommandStatus.Ok ? $"{result.First}" : $"{result.Status}";
+        var result = _driver.NextIds(name);
+        return result.Status == CommandStatus.Ok ? $"{result.FirstValue}" : $"{result.Status}";
     }
 }

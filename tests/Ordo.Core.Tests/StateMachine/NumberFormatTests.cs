@@ -7,39 +7,39 @@ namespace Ordo.StateMachine.Tests;
 /// </summary>
 public sealed class NumberFormatTests
 {
-    private static readonly PeriodRule Always = new(PeriodKind.None);
+    private static readonly PeriodRule NoPeriod = new(PeriodKind.None);
     private static readonly PeriodRule Yearly = new(PeriodKind.Year);
-    private static readonly PeriodRule FromJuly = new(PeriodKind.Year, 701);
-    private static readonly PeriodRule FromApril = new(PeriodKind.Year, 401);
+    private static readonly PeriodRule YearlyFromJuly = new(PeriodKind.Year, 701);
+    private static readonly PeriodRule YearlyFromApril = new(PeriodKind.Year, 401);
     private static readonly PeriodRule Monthly = new(PeriodKind.Month);
     private static readonly PeriodRule Daily = new(PeriodKind.Day);
 
-    public static TheoryData<string, PeriodRule, string, string> Printed =>
+    public static TheoryData<string, PeriodRule, string, string> FormattedNumbers =>
         new()
         {
             { "INV-{yyyy}-{id:00000}", Yearly, "2026-12-31", "INV-2026-00017" },
-            { "INV-{yyyy}-{id:00000}", FromJuly, "2026-12-31", "INV-2026-00017" },
-            { "INV-{yyyy}-{id:00000}", FromJuly, "2027-06-30", "INV-2026-00017" },
-            { "INV-{yyyy}-{id:00000}", FromJuly, "2027-07-01", "INV-2027-00017" },
-            { "INV/{yyyy}-{end:yy}/{id:0000}", FromApril, "2027-03-31", "INV/2026-27/0017" }, // As tax laws of India have it.
-            { "FY{end:yyyy}-{id}", FromJuly, "2026-07-01", "FY2027-17" },
-            { "{id}/{end:yy}", FromJuly, "2099-12-31", "17/00" },
+            { "INV-{yyyy}-{id:00000}", YearlyFromJuly, "2026-12-31", "INV-2026-00017" },
+            { "INV-{yyyy}-{id:00000}", YearlyFromJuly, "2027-06-30", "INV-2026-00017" },
+            { "INV-{yyyy}-{id:00000}", YearlyFromJuly, "2027-07-01", "INV-2027-00017" },
+            { "INV/{yyyy}-{end:yy}/{id:0000}", YearlyFromApril, "2027-03-31", "INV/2026-27/0017" }, // As tax laws of India have it.
+            { "FY{end:yyyy}-{id}", YearlyFromJuly, "2026-07-01", "FY2027-17" },
+            { "{id}/{end:yy}", YearlyFromJuly, "2099-12-31", "17/00" },
             { "{yy}{MM}{id:000}", Monthly, "2026-02-03", "2602017" },
             { "{yyyy}/{MM}/{id:0000}", Yearly, "2026-02-03", "2026/02/0017" },
             { "{dd}.{MM}.{yyyy} Nr. {id}", Daily, "2026-02-03", "03.02.2026 Nr. 17" },
-            { "№ {id:000}", Always, "2026-02-03", "№ 017" },
+            { "№ {id:000}", NoPeriod, "2026-02-03", "№ 017" },
         };
 
     [Theory]
-    [MemberData(nameof(Printed))]
-    public void A_number_is_printed_and_read_back(string format, PeriodRule rule, string date, string text)
+    [MemberData(nameof(FormattedNumbers))]
+    public void Number_round_trips_through_its_format(string format, PeriodRule rule, string date, string text)
     {
         var day = DateOnly.Parse(date, System.Globalization.CultureInfo.InvariantCulture);
-        var read = NumberFormat.Of(format, rule);
-        Assert.Equal(text, read.FormOf(day).TextOf(17));
-        Assert.True(read.TryRead(text, out var like, out var id));
-        Assert.Equal((rule.BeginOf(day), 17), (rule.BeginOf(like), id));
-        Assert.Equal(text, read.FormOf(like).TextOf(17));
+        var parsed = NumberFormat.Parse(format, rule);
+        Assert.Equal(text, parsed.GetTemplate(day).Format(17));
+        Assert.True(parsed.TryParseNumber(text, out var parsedDate, out var id));
+        Assert.Equal((rule.GetPeriodStart(day), 17), (rule.GetPeriodStart(parsedDate), id));
+        Assert.Equal(text, parsed.GetTemplate(parsedDate).Format(17));
     }
 
     [Theory]
@@ -55,16 +55,20 @@ public sealed class NumberFormatTests
     [InlineData(" {id}", PeriodKind.None, "spaces")]
     [InlineData("{id}\n", PeriodKind.None, "characters")]
     [InlineData("", PeriodKind.None, "characters")]
-    public void What_would_not_do_is_refused_in_one_line(string format, PeriodKind kind, string says) =>
-        Assert.Contains(says, NumberFormat.Check(format, new PeriodRule(kind)), StringComparison.Ordinal);
+    public void Rejects_an_invalid_format_with_a_reason(string format, PeriodKind kind, string expectedMessage) =>
+        Assert.Contains(expectedMessage, NumberFormat.Validate(format, new PeriodRule(kind)), StringComparison.Ordinal);
 
     [Theory]
     [InlineData(229, "29th of February")]
     [InlineData(230, "such as 07-01")]
     [InlineData(1301, "such as 07-01")]
     [InlineData(0, "such as 07-01")]
-    public void A_year_begins_on_a_day_that_each_year_has(int begins, string says) =>
-        Assert.Contains(says, new PeriodRule(PeriodKind.Year, begins).Check(), StringComparison.Ordinal);
+    public void Year_must_start_on_a_day_that_exists_every_year(int yearStart, string expectedMessage) =>
+        Assert.Contains(
+            expectedMessage,
+            new PeriodRule(PeriodKind.Year, yearStart).Validate(),
+            StringComparison.Ordinal
+        );
 
     [Theory]
     [InlineData("INV-{yyyy}-{id:00000}", "INV-{yyyy}-{id:000000}", false)]
@@ -74,61 +78,62 @@ public sealed class NumberFormatTests
     [InlineData("{yy}{id:000000}", "{yyyy}{id:0000}", true)] // 20260001 is both.
     [InlineData("{yyyy}{id}", "{id}{yyyy}", true)]
     [InlineData("A{yyyy}-{id}", "A{id}-{yyyy}", true)]
-    public void Formats_that_could_give_the_same_text_are_known(string one, string other, bool alike)
+    public void Detects_formats_that_can_collide(string first, string second, bool canCollide)
     {
-        Assert.Equal(alike, NumberFormat.Of(one, Yearly).MayLookLike(NumberFormat.Of(other, Yearly)));
-        Assert.Equal(alike, NumberFormat.Of(other, Yearly).MayLookLike(NumberFormat.Of(one, Yearly)));
+        Assert.Equal(canCollide, NumberFormat.Parse(first, Yearly).CanCollideWith(NumberFormat.Parse(second, Yearly)));
+        Assert.Equal(canCollide, NumberFormat.Parse(second, Yearly).CanCollideWith(NumberFormat.Parse(first, Yearly)));
     }
 
     /// <summary>
     /// Random formats and numbers: whatever two numbers of different periods or ids there are, their texts differ.
     /// </summary>
     [Fact]
-    public void No_two_numbers_look_alike()
+    public void Distinct_numbers_never_format_to_the_same_text()
     {
         var seed = (ulong)TestSeed.Get();
         var random = new SeededRandom(seed);
-        string[] pieces = ["{yyyy}", "{yy}", "{MM}", "{dd}", "{end:yy}", "{end:yyyy}", "-", "2", "20", "A", "/"];
-        PeriodRule[] rules = [Yearly, FromJuly, Monthly, Daily];
-        var tried = 0;
-        while (tried < TestRun.Rounds(defaultTier: 60, higherTiers: 300))
+        string[] tokens = ["{yyyy}", "{yy}", "{MM}", "{dd}", "{end:yy}", "{end:yyyy}", "-", "2", "20", "A", "/"];
+        PeriodRule[] rules = [Yearly, YearlyFromJuly, Monthly, Daily];
+        var attempts = 0;
+        while (attempts < TestRun.ChooseRounds(defaultTier: 60, higherTiers: 300))
         {
-            var rule = rules[random.Below(rules.Length)];
-            var formats = Enumerable.Range(0, 2).Select(_ => Draw()).ToArray();
-            if (formats.Any(format => NumberFormat.Check(format, rule) is not null))
+            var rule = rules[random.Next(rules.Length)];
+            var formats = Enumerable.Range(0, 2).Select(_ => GenerateFormat()).ToArray();
+            if (formats.Any(format => NumberFormat.Validate(format, rule) is not null))
             {
                 continue;
             }
 
-            tried++;
-            var (one, other) = (NumberFormat.Of(formats[0], rule), NumberFormat.Of(formats[1], rule));
+            attempts++;
+            var (first, second) = (NumberFormat.Parse(formats[0], rule), NumberFormat.Parse(formats[1], rule));
             var texts = new Dictionary<string, (DateOnly, long)>();
             for (var round = 0; round < 200; round++)
             {
                 // The other format counts from 2050 on.
-                var date = PeriodRule.FirstDate.AddDays(random.Below(36_159));
-                var begin = rule.BeginOf(date);
-                var format = begin.Year < 2050 || one.MayLookLike(other) ? one : other;
-                var id = random.Below(random.Chance(0.5) ? 20 : 300_000);
-                var text = format.FormOf(date).TextOf(id);
+                var date = PeriodRule.MinDate.AddDays(random.Next(36_159));
+                var periodStart = rule.GetPeriodStart(date);
+                var format = periodStart.Year < 2050 || first.CanCollideWith(second) ? first : second;
+                var id = random.Next(random.NextBool(0.5) ? 20 : 300_000);
+                var text = format.GetTemplate(date).Format(id);
                 Assert.True(
-                    texts.TryAdd(text, (begin, id)) || texts[text] == (begin, id),
-                    $"seed {seed}: {text} is {texts[text]} and {(begin, id)}, {one} and {other}"
+                    texts.TryAdd(text, (periodStart, id)) || texts[text] == (periodStart, id),
+                    $"seed {seed}: {text} is {texts[text]} and {(periodStart, id)}, {first} and {second}"
                 );
                 Assert.True(
-                    format.TryRead(text, out var like, out var readId) && (rule.BeginOf(like), readId) == (begin, id),
-                    $"seed {seed}: {text} of {format} reads as {like} {readId}"
+                    format.TryParseNumber(text, out var parsedDate, out var parsedId)
+                        && (rule.GetPeriodStart(parsedDate), parsedId) == (periodStart, id),
+                    $"seed {seed}: {text} of {format} reads as {parsedDate} {parsedId}"
                 );
             }
         }
 
-        string Draw()
+        string GenerateFormat()
         {
             var parts = Enumerable
-                .Range(0, 1 + random.Below(5))
-                .Select(_ => pieces[random.Below(pieces.Length)])
+                .Range(0, 1 + random.Next(5))
+                .Select(_ => tokens[random.Next(tokens.Length)])
                 .ToList();
-            parts.Insert(random.Below(parts.Count + 1), random.Chance(0.5) ? "{id}" : "{id:0000}");
+            parts.Insert(random.Next(parts.Count + 1), random.NextBool(0.5) ? "{id}" : "{id:0000}");
             return string.Concat(parts);
         }
     }

@@ -6,73 +6,80 @@ namespace Ordo.StateMachine.Tests;
 /// <summary>The quotas of the cluster and of each user.</summary>
 public sealed class QuotaTests
 {
-    private static readonly Quotas Small = new(TopicBytes: 400_000, TableBytes: 2_000_000);
+    private static readonly Quotas SmallQuotas = new(TopicBytes: 400_000, TableBytes: 2_000_000);
     private static readonly DateOnly Date = new(2026, 1, 1);
 
-    private readonly Driver _driver = new();
+    private readonly StateDriver _driver = new();
 
     public QuotaTests()
     {
-        _driver.Apply(new RaiseLevelCommand(FeatureLevel.Known));
-        _driver.Apply(new SetQuotasCommand(Small));
-        _driver.Grant("root", Right.Admin);
+        _driver.Apply(new RaiseFeatureLevelCommand(FeatureLevel.MaxSupported));
+        _driver.Apply(new SetQuotasCommand(SmallQuotas));
+        _driver.Grant("root", Permission.Admin);
         _driver.Apply(new CreateRegisterCommand("daily", "{yyyy}{MM}{dd}-{id}", new PeriodRule(PeriodKind.Day)));
         _driver.Apply(new CreateRegisterCommand("invoices", "R{id}", new PeriodRule(PeriodKind.None)));
-        _driver.Apply(new IssueCommand("invoices", Date, Count: 1000));
-        _driver.Apply(Publish("events", bytes: 1));
+        _driver.Apply(new IssueNumbersCommand("invoices", Date, Count: 1000));
+        _driver.Apply(CreatePublishCommand("events", bytes: 1));
     }
 
-    public static TheoryData<string> Floods => [.. FloodCommands.Keys];
+    public static TheoryData<string> FloodNames => [.. FloodCommands.Keys];
 
     /// <summary>
     /// Ways in which a writer can use up a resource. Each function returns the command with a given number.
     /// </summary>
-    private static Dictionary<string, (Resource Resource, Func<int, Command> Command)> FloodCommands { get; } =
+    private static Dictionary<string, (QuotaResource Resource, Func<int, Command> Command)> FloodCommands { get; } =
         new()
         {
-            ["sequences"] = (Resource.Sequences, n => new NextCommand($"s{n}")),
-            ["sequences with long keys"] = (Resource.Sequences, n => new NextCommand($"{n:D200}", Key: $"{n:D200}")),
-            ["keys"] = (Resource.Keys, n => new NextCommand("ids", Key: $"{n:D36}")),
-            ["numbers"] = (Resource.Registers, _ => new IssueCommand("invoices", Date, Count: 10)),
-            ["periods"] = (Resource.Registers, n => new IssueCommand("daily", Date.AddDays(n))),
-            ["voids"] = (Resource.Registers, n => new VoidNumberCommand("invoices", $"R{n}", new string('x', 500))),
-            ["sessions"] = (Resource.Sessions, _ => new OpenSessionCommand()),
-            ["topics"] = (Resource.Topics, n => Publish($"t{n}", bytes: 1)),
-            ["checkpoint parts"] = (Resource.Topics, n => new CheckpointPartCommand("events", 1, n - 1, default)),
-            ["consumers"] = (Resource.Consumers, n => new MoveReaderCommand("events", $"c{n}", 1)),
-            ["messages"] = (Resource.Messages, _ => Publish("events", bytes: 100)),
-            ["large messages"] = (Resource.Messages, _ => Publish("events", bytes: 66_000)),
+            ["sequences"] = (QuotaResource.Sequences, n => new NextIdsCommand($"s{n}")),
+            ["sequences with long keys"] = (QuotaResource.Sequences, n => new NextIdsCommand(
+                $"{n:D200}",
+                IdempotencyKey: $"{n:D200}"
+            )),
+            ["keys"] = (QuotaResource.Keys, n => new NextIdsCommand("ids", IdempotencyKey: $"{n:D36}")),
+            ["numbers"] = (QuotaResource.Registers, _ => new IssueNumbersCommand("invoices", Date, Count: 10)),
+            ["periods"] = (QuotaResource.Registers, n => new IssueNumbersCommand("daily", Date.AddDays(n))),
+            ["voids"] = (QuotaResource.Registers, n => new VoidNumberCommand(
+                "invoices",
+                $"R{n}",
+                new string('x', 500)
+            )),
+            ["sessions"] = (QuotaResource.Sessions, _ => new OpenSessionCommand()),
+            ["topics"] = (QuotaResource.Topics, n => CreatePublishCommand($"t{n}", bytes: 1)),
+            ["checkpoint parts"] = (QuotaResource.Topics, n => new CheckpointPartCommand("events", 1, n - 1, default)),
+            ["consumers"] = (QuotaResource.Consumers, n => new SetConsumerOffsetCommand("events", $"c{n}", 1)),
+            ["messages"] = (QuotaResource.Messages, _ => CreatePublishCommand("events", bytes: 100)),
+            ["large messages"] = (QuotaResource.Messages, _ => CreatePublishCommand("events", bytes: 66_000)),
         };
 
     [Theory]
-    [MemberData(nameof(Floods))]
+    [MemberData(nameof(FloodNames))]
     public void A_user_who_exhausts_a_quota_does_not_block_another_user(string flood)
     {
         var (resource, command) = FloodCommands[flood];
-        var greedy = _driver.Grant("greedy", Right.Take);
-        var modest = _driver.Grant("modest", Right.Take);
+        var greedy = _driver.Grant("greedy", Permission.Write);
+        var modest = _driver.Grant("modest", Permission.Write);
 
-        var (number, rejection) = Flood(greedy.TokenPrincipal, command);
+        var (number, rejection) = FloodUntilRejected(greedy.TokenPrincipal, command);
 
-        Assert.True(rejection.IsUserQuota);
+        Assert.True(rejection.IsUserQuotaExceeded);
         var quotas = _driver.State.Quotas;
-        Assert.InRange(quotas.UsageOf(resource, greedy).Bytes, 1, quotas.LimitOf(resource).Bytes / 3);
+        Assert.InRange(quotas.GetUsage(resource, greedy).Bytes, 1, quotas.GetLimit(resource).Bytes / 3);
         Assert.Equal(CommandStatus.Ok, _driver.ApplyAs(modest.TokenPrincipal, command(number)).Status);
 
-        var restarted = new Driver(Images.Restore(_driver.State.Image()));
+        var restarted = new StateDriver(SnapshotHelpers.Load(_driver.State.ToSnapshotBytes()));
         Assert.Equal(rejection, restarted.ApplyAs(greedy.TokenPrincipal, command(number + 1)));
     }
 
     [Theory]
-    [MemberData(nameof(Floods))]
-    public void The_estimate_is_close_to_the_memory_that_a_full_quota_uses(string flood)
+    [MemberData(nameof(FloodNames))]
+    public void Size_estimate_is_close_to_actual_memory_at_full_quota(string flood)
     {
-        var (heapBefore, estimateBefore) = (HeapBytesOf(_driver.State), _driver.State.Quotas.TotalBytes);
+        var (heapBefore, estimateBefore) = (MeasureHeapBytes(_driver.State), _driver.State.Quotas.TotalBytes);
 
-        Assert.False(Flood(Principal.System, FloodCommands[flood].Command).Rejection.IsUserQuota);
+        Assert.False(FloodUntilRejected(Principal.System, FloodCommands[flood].Command).Rejection.IsUserQuotaExceeded);
 
         // A state that was loaded from a snapshot has no temporary buffers, but shares no strings.
-        var heap = HeapBytesOf(Images.Restore(_driver.State.Image())) - heapBefore;
+        var heap = MeasureHeapBytes(SnapshotHelpers.Load(_driver.State.ToSnapshotBytes())) - heapBefore;
         var estimate = _driver.State.Quotas.TotalBytes - estimateBefore;
         Assert.InRange((double)heap / estimate, 0.25, 1.4);
     }
@@ -80,130 +87,140 @@ public sealed class QuotaTests
     [Fact]
     public void Stored_responses_count_against_the_owner_of_the_session()
     {
-        var greedy = _driver.Grant("greedy", Right.Take, quotaPercent: 1).TokenPrincipal;
-        var modest = _driver.Grant("modest", Right.Take).TokenPrincipal;
+        var greedy = _driver.Grant("greedy", Permission.Write, quotaPercent: 1).TokenPrincipal;
+        var modest = _driver.Grant("modest", Permission.Write).TokenPrincipal;
         var session = _driver.ApplyAs(greedy, new OpenSessionCommand()).SessionId;
         var results = Enumerable
             .Range(1, 100)
-            .Select(n => _driver.ApplyAs(greedy, new NextCommand("ids"), new SessionPlace(session, (ulong)n, 1)))
+            .Select(n => _driver.ApplyAs(greedy, new NextIdsCommand("ids"), new SessionRequestId(session, (ulong)n, 1)))
             .ToList();
 
-        Assert.True(results[^1] is { Status: CommandStatus.AnswersFull, IsUserQuota: true });
-        var other = new SessionPlace(_driver.ApplyAs(modest, new OpenSessionCommand()).SessionId, 1, 1);
-        Assert.Equal(CommandStatus.Ok, _driver.ApplyAs(modest, new NextCommand("ids"), other).Status);
+        Assert.True(results[^1] is { Status: CommandStatus.ResponseQuotaExceeded, IsUserQuotaExceeded: true });
+        var other = new SessionRequestId(_driver.ApplyAs(modest, new OpenSessionCommand()).SessionId, 1, 1);
+        Assert.Equal(CommandStatus.Ok, _driver.ApplyAs(modest, new NextIdsCommand("ids"), other).Status);
     }
 
     [Fact]
     public void A_writer_at_its_quota_can_keep_publishing_to_a_topic_with_retention()
     {
-        var writer = _driver.Grant("writer", Right.Take).TokenPrincipal;
-        _driver.Apply(new SetTopicCommand("ring", new TopicLimits(MaxMessages: 9)));
+        var writer = _driver.Grant("writer", Permission.Write).TokenPrincipal;
+        _driver.Apply(new SetTopicCommand("ring", new TopicRetention(MaxMessages: 9)));
 
         for (var round = 0; round < 100; round++)
         {
-            Assert.Equal(CommandStatus.Ok, _driver.ApplyAs(writer, Publish("ring", bytes: 11_000)).Status);
+            Assert.Equal(CommandStatus.Ok, _driver.ApplyAs(writer, CreatePublishCommand("ring", bytes: 11_000)).Status);
         }
     }
 
     [Fact]
     public void Periods_that_a_release_creates_count_against_the_quota()
     {
-        var admin = _driver.Grant("tenant", Right.Admin, "daily").TokenPrincipal;
-        Flood(admin, n => new ReleaseCommand("daily") { Numbers = [$"{Date.AddDays(n):yyyyMMdd}-0"] });
-        Assert.InRange(_driver.State.Quotas.FractionUsed(Resource.Registers), 0.2, 0.4);
+        var admin = _driver.Grant("tenant", Permission.Admin, "daily").TokenPrincipal;
+        FloodUntilRejected(admin, n => new ReleaseFenceCommand("daily")
+        {
+            LastUsedNumbers = [$"{Date.AddDays(n):yyyyMMdd}-0"],
+        });
+        Assert.InRange(_driver.State.Quotas.GetFractionUsed(QuotaResource.Registers), 0.2, 0.4);
     }
 
     [Fact]
     public void A_user_over_its_share_does_not_trim_the_messages_of_others()
     {
-        var writer = _driver.Grant("writer", Right.Take, quotaPercent: 1).TokenPrincipal;
-        _driver.Apply(new CheckpointPartCommand("events", Upload: 1, Part: 0, default));
-        _driver.Apply(new SealCheckpointCommand("events", Upload: 1, Parts: 1, Offset: 1));
+        var writer = _driver.Grant("writer", Permission.Write, quotaPercent: 1).TokenPrincipal;
+        _driver.Apply(new CheckpointPartCommand("events", UploadId: 1, PartIndex: 0, default));
+        _driver.Apply(new SealCheckpointCommand("events", UploadId: 1, PartCount: 1, Offset: 1));
 
-        Assert.True(_driver.ApplyAs(writer, Publish("events", bytes: 10_000)).IsUserQuota);
-        Assert.Equal(1, _driver.State.Topics.Find("events")!.First);
+        Assert.True(_driver.ApplyAs(writer, CreatePublishCommand("events", bytes: 10_000)).IsUserQuotaExceeded);
+        Assert.Equal(1, _driver.State.Topics.Find("events")!.FirstOffset);
     }
 
     [Fact]
-    public void One_user_cannot_make_the_cluster_forget_a_sequence_that_another_has_removed()
+    public void User_cannot_evict_the_removed_names_of_another_user()
     {
-        var driver = new Driver(new StateLimits { MaxSequences = 8 });
-        driver.Apply(new RaiseLevelCommand(FeatureLevel.Known));
-        driver.Grant("root", Right.Admin);
-        var tenant = driver.Grant("tenant", Right.Admin, "t.").TokenPrincipal;
-        driver.Next("invoices");
+        var driver = new StateDriver(new StateLimits { MaxSequences = 8 });
+        driver.Apply(new RaiseFeatureLevelCommand(FeatureLevel.MaxSupported));
+        driver.Grant("root", Permission.Admin);
+        var tenant = driver.Grant("tenant", Permission.Admin, "t.").TokenPrincipal;
+        driver.NextIds("invoices");
         driver.Apply(new RemoveSequenceCommand("invoices"));
 
         for (var number = 0; number < 20; number++)
         {
-            driver.ApplyAs(tenant, new NextCommand($"t.{number}"));
+            driver.ApplyAs(tenant, new NextIdsCommand($"t.{number}"));
             Assert.Equal(CommandStatus.Ok, driver.ApplyAs(tenant, new RemoveSequenceCommand($"t.{number}")).Status);
         }
 
-        Assert.Equal(CommandStatus.Removed, driver.Next("invoices").Status);
+        Assert.Equal(CommandStatus.SequenceRemoved, driver.NextIds("invoices").Status);
     }
 
     [Fact]
     public void Memory_is_released_when_keys_expire_and_messages_are_trimmed()
     {
-        _driver.Next("ids", key: "first");
-        var before = HeapBytesOf(_driver.State);
-        Flood(Principal.System, FloodCommands["keys"].Command);
-        Flood(Principal.System, FloodCommands["messages"].Command);
+        _driver.NextIds("ids", key: "first");
+        var before = MeasureHeapBytes(_driver.State);
+        FloodUntilRejected(Principal.System, FloodCommands["keys"].Command);
+        FloodUntilRejected(Principal.System, FloodCommands["messages"].Command);
 
-        _driver.Apply(new SetTopicCommand("events", new TopicLimits(MaxMessages: 1), Change: true));
-        _driver.TimeMs += 8 * Driver.Day;
-        while (_driver.State.KeyCount > 0)
+        _driver.Apply(new SetTopicCommand("events", new TopicRetention(MaxMessages: 1), IsUpdate: true));
+        _driver.TimeMs += 8 * StateDriver.DayMs;
+        while (_driver.State.IdempotencyKeyCount > 0)
         {
-            _driver.Next("ids");
+            _driver.NextIds("ids");
         }
 
-        Assert.InRange(HeapBytesOf(_driver.State) - before, -10_000, 10_000);
+        Assert.InRange(MeasureHeapBytes(_driver.State) - before, -10_000, 10_000);
     }
 
     [Fact]
     public void A_new_token_keeps_the_share_of_the_user()
     {
-        _driver.Grant("shop", Right.Take, quotaPercent: 60);
-        Assert.Equal(60, _driver.Grant("shop", Right.Take).EffectiveQuotaPercent);
+        _driver.Grant("shop", Permission.Write, quotaPercent: 60);
+        Assert.Equal(60, _driver.Grant("shop", Permission.Write).EffectiveQuotaPercent);
     }
 
     [Fact]
     public void Lowering_a_quota_keeps_the_data_and_rejects_only_growth()
     {
-        _driver.Next("ids", key: "first");
-        _driver.Apply(new SetQuotasCommand(new Quotas(0, long.MaxValue >> 30), OnlyLower: true));
-        Assert.Equal(Small with { TopicBytes = 0 }, _driver.State.Quotas.Current);
+        _driver.NextIds("ids", key: "first");
+        _driver.Apply(new SetQuotasCommand(new Quotas(0, long.MaxValue >> 30), OnlyIfLower: true));
+        Assert.Equal(SmallQuotas with { TopicBytes = 0 }, _driver.State.Quotas.Current);
         _driver.Apply(new SetQuotasCommand(default));
 
-        var restarted = new Driver(Images.Restore(_driver.State.Image()));
+        var restarted = new StateDriver(SnapshotHelpers.Load(_driver.State.ToSnapshotBytes()));
 
-        Assert.Equal(CommandStatus.KeysFull, restarted.Next("ids", key: "second").Status);
-        Assert.True(restarted.Next("ids", key: "first").Repeated);
-        Assert.Equal(2, restarted.Next("ids").First);
+        Assert.Equal(CommandStatus.KeyQuotaExceeded, restarted.NextIds("ids", key: "second").Status);
+        Assert.True(restarted.NextIds("ids", key: "first").IsReplayed);
+        Assert.Equal(2, restarted.NextIds("ids").FirstValue);
     }
 
     [Fact]
-    public void Usage_that_was_tracked_command_by_command_equals_usage_rebuilt_from_a_snapshot()
+    public void Incremental_usage_equals_usage_rebuilt_from_a_snapshot()
     {
         var seed = TestSeed.Get();
         var random = new SeededRandom((ulong)seed);
-        AccessUser[] users = [_driver.Grant("a", Right.Admin), _driver.Grant("b", Right.Admin, quotaPercent: 2)];
+        AccessUser[] users =
+        [
+            _driver.Grant("a", Permission.Admin),
+            _driver.Grant("b", Permission.Admin, quotaPercent: 2),
+        ];
         for (var step = 1; step <= 3000; step++)
         {
-            _driver.TimeMs += random.Chance(0.01) ? 4 * Driver.Day : 1;
-            _driver.ApplyAs(users[random.Below(2)].TokenPrincipal, RandomCommand(random));
+            _driver.TimeMs += random.NextBool(0.01) ? 4 * StateDriver.DayMs : 1;
+            _driver.ApplyAs(users[random.Next(2)].TokenPrincipal, CreateRandomCommand(random));
             if (step % 100 == 0)
             {
-                var rebuilt = Images.Restore(_driver.State.Image());
-                Assert.True(UsageIn(rebuilt).SequenceEqual(UsageIn(_driver.State)), $"seed {seed}, step {step}");
+                var rebuilt = SnapshotHelpers.Load(_driver.State.ToSnapshotBytes());
+                Assert.True(
+                    GetAllUsage(rebuilt).SequenceEqual(GetAllUsage(_driver.State)),
+                    $"seed {seed}, step {step}"
+                );
             }
         }
 
-        IEnumerable<Usage> UsageIn(OrdoState state) =>
-            Enum.GetValues<Resource>()
+        IEnumerable<QuotaUsage> GetAllUsage(OrdoState state) =>
+            Enum.GetValues<QuotaResource>()
                 .SelectMany(resource =>
-                    users.Select(user => state.Quotas.UsageOf(resource, user)).Append(state.Quotas.UsageOf(resource))
+                    users.Select(user => state.Quotas.GetUsage(resource, user)).Append(state.Quotas.GetUsage(resource))
                 );
     }
 
@@ -217,10 +234,11 @@ public sealed class QuotaTests
         Assert.Equal((topicMiB, tableMiB), (quotas.TopicBytes >> 20, quotas.TableBytes >> 20));
     }
 
-    private static PublishCommand Publish(string topic, int bytes) => new(topic, [new MessageContent(new byte[bytes])]);
+    private static PublishCommand CreatePublishCommand(string topic, int bytes) =>
+        new(topic, [new MessageContent(new byte[bytes])]);
 
     /// <summary>Sums the sizes of all objects that a root references. Other threads do not affect the result.</summary>
-    private static long HeapBytesOf(object root)
+    private static long MeasureHeapBytes(object root)
     {
         var seen = new HashSet<object>(ReferenceEqualityComparer.Instance);
         var pending = new Stack<(object? Value, bool IsInline)>([(root, false)]);
@@ -249,7 +267,7 @@ public sealed class QuotaTests
             else
             {
                 bytes += item.IsInline ? 0 : 16;
-                foreach (var field in RecordsInMemory.Fields(type))
+                foreach (var field in StateRecordFinder.GetFields(type))
                 {
                     bytes += item.IsInline ? 0 : RuntimeHelpers.SizeOf(field.FieldType.TypeHandle);
                     if (!field.FieldType.IsPrimitive)
@@ -263,33 +281,33 @@ public sealed class QuotaTests
         return bytes;
     }
 
-    private Command RandomCommand(SeededRandom random)
+    private Command CreateRandomCommand(SeededRandom random)
     {
-        var name = $"n{random.Below(3)}";
-        var key = random.Chance(0.5) ? $"k{random.Below(200)}" : null;
-        var last = _driver.State.Topics.Find(name)?.Last ?? 0;
-        return random.Below(20) switch
+        var name = $"n{random.Next(3)}";
+        var key = random.NextBool(0.5) ? $"k{random.Next(200)}" : null;
+        var lastOffset = _driver.State.Topics.Find(name)?.LastOffset ?? 0;
+        return random.Next(20) switch
         {
             0 => new CreateRegisterCommand(name, "{yyyy}-{id}", new PeriodRule(PeriodKind.Year)),
             1 => new RemoveSequenceCommand(name),
-            2 => new NextCommand(name, CreateIfMissing: random.Chance(0.2), Key: key),
-            3 or 4 => new IssueCommand(name, Date.AddYears(random.Below(3)), 1 + random.Below(3), key),
-            5 => new VoidNumberCommand(name, $"2026-{1 + random.Below(5)}", "mistake"),
-            6 => new ArchiveCommand(name, "", _driver.State.Position),
-            7 => new SetFormatCommand(name, random.Chance(0.5) ? "A{yyyy}/{id}" : "BB{yyyy}/{id}"),
-            8 => new ClosePeriodCommand(name, "2030", random.Chance(0.5)),
+            2 => new NextIdsCommand(name, CreateIfMissing: random.NextBool(0.2), IdempotencyKey: key),
+            3 or 4 => new IssueNumbersCommand(name, Date.AddYears(random.Next(3)), 1 + random.Next(3), key),
+            5 => new VoidNumberCommand(name, $"2026-{1 + random.Next(5)}", "mistake"),
+            6 => new ArchiveNumbersCommand(name, "", _driver.State.Position),
+            7 => new SetFormatCommand(name, random.NextBool(0.5) ? "A{yyyy}/{id}" : "BB{yyyy}/{id}"),
+            8 => new ClosePeriodCommand(name, "2030", random.NextBool(0.5)),
             9 => new OpenSessionCommand(),
-            10 => new SetTopicCommand(name, new TopicLimits(MaxMessages: random.Below(20)), Change: true),
-            11 when random.Chance(0.2) => new RemoveTopicCommand(name),
-            12 => new MoveReaderCommand(name, $"c{random.Below(4)}", random.Below(3)),
-            13 => new CheckpointPartCommand(name, Upload: 1, random.Below(2), new byte[random.Below(500)]),
-            14 => new SealCheckpointCommand(name, Upload: 1, Parts: 1, Math.Max(last, 1)),
-            _ => Publish(name, random.Below(2000)) with { Key = key },
+            10 => new SetTopicCommand(name, new TopicRetention(MaxMessages: random.Next(20)), IsUpdate: true),
+            11 when random.NextBool(0.2) => new RemoveTopicCommand(name),
+            12 => new SetConsumerOffsetCommand(name, $"c{random.Next(4)}", random.Next(3)),
+            13 => new CheckpointPartCommand(name, UploadId: 1, random.Next(2), new byte[random.Next(500)]),
+            14 => new SealCheckpointCommand(name, UploadId: 1, PartCount: 1, Math.Max(lastOffset, 1)),
+            _ => CreatePublishCommand(name, random.Next(2000)) with { IdempotencyKey = key },
         };
     }
 
     /// <summary>Sends commands until one is rejected, and returns its number and its result.</summary>
-    private (int Number, CommandResult Rejection) Flood(Principal principal, Func<int, Command> command)
+    private (int Number, CommandResult Rejection) FloodUntilRejected(Principal principal, Func<int, Command> command)
     {
         for (var number = 1; number < 20_000; number++)
         {

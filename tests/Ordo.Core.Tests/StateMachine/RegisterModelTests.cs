@@ -8,57 +8,57 @@ namespace Ordo.StateMachine.Tests;
 /// </summary>
 public sealed class RegisterModelTests
 {
-    private const string Name = "invoices";
+    private const string RegisterName = "invoices";
 
-    public static TheoryData<ulong> Some => [.. TestSeed.Range(60)];
+    public static TheoryData<ulong> RandomSeeds => [.. TestSeed.GetSeeds(60)];
 
     [Theory]
-    [MemberData(nameof(Some))]
-    public void Every_number_is_given_once_and_accounted_for(ulong seed) => new Run(new SeededRandom(seed)).Go();
+    [MemberData(nameof(RandomSeeds))]
+    public void Every_number_is_issued_once_and_accounted_for(ulong seed) => new Scenario(new SeededRandom(seed)).Run();
 
-    private sealed class Number(string text, int year, DateOnly date, string? key)
+    private sealed class IssuedNumber(string text, int year, DateOnly date, string? key)
     {
         public string Text { get; } = text;
         public int Year { get; } = year;
         public DateOnly Date { get; } = date;
         public string? Key { get; } = key;
-        public string? Reason { get; set; }
-        public string? Archived { get; set; }
+        public string? VoidReason { get; set; }
+        public string? ArchiveMarker { get; set; }
     }
 
-    private sealed class Run(SeededRandom random)
+    private sealed class Scenario(SeededRandom random)
     {
-        private readonly List<Number> _given = [];
-        private readonly HashSet<int> _closed = [];
-        private readonly Dictionary<int, DateOnly> _last = []; // What the predecessor of the next number of a year is dated.
-        private readonly bool _chronological = random.Chance(0.5);
-        private Driver _driver = new();
+        private readonly List<IssuedNumber> _issued = [];
+        private readonly HashSet<int> _closedYears = [];
+        private readonly Dictionary<int, DateOnly> _lastDateByYear = []; // What the predecessor of the next number of a year is dated.
+        private readonly bool _isChronological = random.NextBool(0.5);
+        private StateDriver _driver = new();
 
-        public void Go()
+        public void Run()
         {
-            _driver.Apply(new RaiseLevelCommand(FeatureLevel.Registers));
+            _driver.Apply(new RaiseFeatureLevelCommand(FeatureLevel.Registers));
             _driver.Apply(
                 new CreateRegisterCommand(
-                    Name,
+                    RegisterName,
                     "INV-{yyyy}-{id:000}",
                     new PeriodRule(PeriodKind.Year, 701),
-                    _chronological
+                    _isChronological
                 )
             );
             for (var step = 0; step < 300; step++)
             {
-                switch (random.Below(12))
+                switch (random.Next(12))
                 {
                     case 0:
-                        Void();
+                        VoidNumber();
                         break;
-                    case 1 when random.Chance(0.3):
+                    case 1 when random.NextBool(0.3):
                         Archive();
                         break;
-                    case 2 when random.Chance(0.3):
-                        Close();
+                    case 2 when random.NextBool(0.3):
+                        CloseOrReopenPeriod();
                         break;
-                    case 3 when random.Chance(0.5):
+                    case 3 when random.NextBool(0.5):
                         Restart();
                         break;
                     default:
@@ -68,134 +68,141 @@ public sealed class RegisterModelTests
             }
 
             Restart();
-            var kept = _given
-                .Where(number => number.Archived is null)
+            var unarchived = _issued
+                .Where(number => number.ArchiveMarker is null)
                 .OrderBy(number => number.Year)
                 .ThenBy(number => number.Text, StringComparer.Ordinal)
                 .ToList();
             Assert.Equal(
-                kept.Select(number => (number.Text, (DateOnly?)number.Date, number.Key ?? "", number.Reason)),
+                unarchived.Select(number => (number.Text, (DateOnly?)number.Date, number.Key ?? "", number.VoidReason)),
                 RegisterTests
-                    .Read(_driver.State, Name)
-                    .Select(number => (number.Text, number.Date, number.Key, number.Reason))
+                    .ReadAllNumbers(_driver.State, RegisterName)
+                    .Select(number => (number.Text, number.Date, number.IdempotencyKey, number.VoidReason))
             );
-            Assert.Equal(kept.Count, _driver.State.Registers.Count);
+            Assert.Equal(unarchived.Count, _driver.State.Registers.NumberCount);
         }
 
         private void Issue()
         {
-            var date = new DateOnly(2026, 1, 1).AddDays(random.Below(900));
+            var date = new DateOnly(2026, 1, 1).AddDays(random.Next(900));
             var year = date.Month >= 7 ? date.Year : date.Year - 1;
-            var (key, count) = (random.Chance(0.7) ? $"k{random.Below(60)}" : null, 1 + random.Below(3));
-            var result = _driver.Apply(new IssueCommand(Name, date, count, key));
-            if (key is not null && _given.Where(number => number.Key == key).ToList() is { Count: > 0 } before)
+            var (key, count) = (random.NextBool(0.7) ? $"k{random.Next(60)}" : null, 1 + random.Next(3));
+            var result = _driver.Apply(new IssueNumbersCommand(RegisterName, date, count, key));
+            if (key is not null && _issued.Where(number => number.Key == key).ToList() is { Count: > 0 } issuedForKey)
             {
                 var expected =
-                    before.Count != count ? CommandStatus.KeyReused
-                    : before.Exists(number => number.Reason is not null) ? CommandStatus.NumberVoid
+                    issuedForKey.Count != count ? CommandStatus.IdempotencyKeyReused
+                    : issuedForKey.Exists(number => number.VoidReason is not null) ? CommandStatus.NumberVoided
                     : CommandStatus.Ok;
                 Assert.Equal(expected, result.Status);
                 Assert.True(
-                    expected == CommandStatus.KeyReused
-                        || TextsOf(result).SequenceEqual(before.Select(number => number.Text))
+                    expected == CommandStatus.IdempotencyKeyReused
+                        || FormatNumbers(result).SequenceEqual(issuedForKey.Select(number => number.Text))
                 );
                 return;
             }
 
-            if (_closed.Contains(year))
+            if (_closedYears.Contains(year))
             {
                 Assert.Equal(CommandStatus.PeriodClosed, result.Status);
                 return;
             }
 
-            var ofYear = _given.Where(number => number.Year == year).ToList();
-            var dated = _chronological && _last.GetValueOrDefault(year) > date ? _last[year] : date;
+            var issuedInYear = _issued.Where(number => number.Year == year).ToList();
+            var effectiveDate =
+                _isChronological && _lastDateByYear.GetValueOrDefault(year) > date ? _lastDateByYear[year] : date;
             Assert.Equal(
-                Enumerable.Range(ofYear.Count + 1, count).Select(id => $"INV-{year}-{id:000}"),
-                TextsOf(result)
+                Enumerable.Range(issuedInYear.Count + 1, count).Select(id => $"INV-{year}-{id:000}"),
+                FormatNumbers(result)
             );
-            Assert.Equal((CommandStatus.Ok, dated), (result.Status, result.Form!.Date));
-            _last[year] = _last.GetValueOrDefault(year) > dated ? _last[year] : dated;
-            _given.AddRange(TextsOf(result).Select(text => new Number(text, year, dated, key)));
+            Assert.Equal((CommandStatus.Ok, effectiveDate), (result.Status, result.Template!.Date));
+            _lastDateByYear[year] =
+                _lastDateByYear.GetValueOrDefault(year) > effectiveDate ? _lastDateByYear[year] : effectiveDate;
+            _issued.AddRange(FormatNumbers(result).Select(text => new IssuedNumber(text, year, effectiveDate, key)));
         }
 
-        private void Void()
+        private void VoidNumber()
         {
-            if (_given.Count == 0)
+            if (_issued.Count == 0)
             {
                 return;
             }
 
-            var number = _given[random.Below(_given.Count)];
-            var result = _driver.Apply(new VoidNumberCommand(Name, number.Text, "reason"));
+            var number = _issued[random.Next(_issued.Count)];
+            var result = _driver.Apply(new VoidNumberCommand(RegisterName, number.Text, "reason"));
             Assert.Equal(
-                number.Archived is not null ? CommandStatus.NumberArchived
-                    : number.Reason is not null ? CommandStatus.NumberVoid
+                number.ArchiveMarker is not null ? CommandStatus.NumberArchived
+                    : number.VoidReason is not null ? CommandStatus.NumberVoided
                     : CommandStatus.Ok,
                 result.Status
             );
             if (result.Status == CommandStatus.Ok)
             {
-                number.Reason = "reason";
-                var before = _given.LastOrDefault(other =>
-                    other.Year == number.Year && (other.Reason is null || other.Archived is not null)
+                number.VoidReason = "reason";
+                var predecessor = _issued.LastOrDefault(other =>
+                    other.Year == number.Year && (other.VoidReason is null || other.ArchiveMarker is not null)
                 );
-                _last[number.Year] =
-                    before is null ? default
-                    : before.Archived is null ? before.Date
-                    : _last[number.Year]; // An archive is not opened for it.
+                _lastDateByYear[number.Year] =
+                    predecessor is null ? default
+                    : predecessor.ArchiveMarker is null ? predecessor.Date
+                    : _lastDateByYear[number.Year]; // An archive is not opened for it.
             }
         }
 
         /// <summary>Reads the register, lets something happen, and has removed what was read.</summary>
         private void Archive()
         {
-            var (position, written) = (
+            var (position, exported) = (
                 _driver.State.Position,
-                RegisterTests.Read(_driver.State, Name).ToDictionary(number => number.Text)
+                RegisterTests.ReadAllNumbers(_driver.State, RegisterName).ToDictionary(number => number.Text)
             );
-            for (var between = random.Below(3); between > 0; between--)
+            for (var interleavedCommands = random.Next(3); interleavedCommands > 0; interleavedCommands--)
             {
-                if (random.Chance(0.5))
+                if (random.NextBool(0.5))
                 {
                     Issue();
                 }
                 else
                 {
-                    Void();
+                    VoidNumber();
                 }
             }
 
-            var result = _driver.Apply(new ArchiveCommand(Name, "", position));
-            var changed = _given.Any(number =>
-                number.Reason is not null && written.TryGetValue(number.Text, out var seen) && seen.Reason is null
+            var result = _driver.Apply(new ArchiveNumbersCommand(RegisterName, "", position));
+            var changed = _issued.Any(number =>
+                number.VoidReason is not null
+                && exported.TryGetValue(number.Text, out var exportedNumber)
+                && exportedNumber.VoidReason is null
             );
             Assert.Equal(changed ? CommandStatus.RegisterChanged : CommandStatus.Ok, result.Status);
-            foreach (var number in _given.Where(number => !changed && written.ContainsKey(number.Text)))
+            foreach (var number in _issued.Where(number => !changed && exported.ContainsKey(number.Text)))
             {
-                Assert.Equal(number.Reason, written[number.Text].Reason); // Nothing is lost: the archive has it.
-                number.Archived = "written";
+                Assert.Equal(number.VoidReason, exported[number.Text].VoidReason); // Nothing is lost: the archive has it.
+                number.ArchiveMarker = "written";
             }
         }
 
-        private void Close()
+        private void CloseOrReopenPeriod()
         {
-            var year = 2025 + random.Below(4);
-            var closes = !_closed.Contains(year) && random.Chance(0.5);
-            _ = closes ? _closed.Add(year) : _closed.Remove(year);
-            Assert.Equal(CommandStatus.Ok, _driver.Apply(new ClosePeriodCommand(Name, $"{year}", closes)).Status);
+            var year = 2025 + random.Next(4);
+            var shouldClose = !_closedYears.Contains(year) && random.NextBool(0.5);
+            _ = shouldClose ? _closedYears.Add(year) : _closedYears.Remove(year);
+            Assert.Equal(
+                CommandStatus.Ok,
+                _driver.Apply(new ClosePeriodCommand(RegisterName, $"{year}", shouldClose)).Status
+            );
         }
 
         private void Restart()
         {
-            var loaded = Images.Restore(_driver.State.Image());
+            var loaded = SnapshotHelpers.Load(_driver.State.ToSnapshotBytes());
             Assert.Equal(_driver.State.Hash, loaded.Hash);
-            _driver = new Driver(loaded);
+            _driver = new StateDriver(loaded);
         }
 
-        private static IEnumerable<string> TextsOf(CommandResult result) =>
+        private static IEnumerable<string> FormatNumbers(CommandResult result) =>
             Enumerable
-                .Range(0, (int)(result.Last - result.First + 1))
-                .Select(at => result.Form!.TextOf(result.First + at));
+                .Range(0, (int)(result.LastValue - result.FirstValue + 1))
+                .Select(index => result.Template!.Format(result.FirstValue + index));
     }
 }

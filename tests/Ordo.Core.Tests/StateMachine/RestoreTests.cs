@@ -5,35 +5,38 @@ namespace Ordo.StateMachine.Tests;
 /// </summary>
 public sealed class RestoreTests
 {
-    private const long Now = 1_800_000_000_000;
+    private const long NowMs = 1_800_000_000_000;
 
-    private readonly Driver _driver = new();
+    private readonly StateDriver _driver = new();
 
     public RestoreTests()
     {
-        _driver.Apply(new RaiseLevelCommand(FeatureLevel.Topics));
-        _driver.Next("a", 10);
-        _driver.Next("b", key: "k");
+        _driver.Apply(new RaiseFeatureLevelCommand(FeatureLevel.Topics));
+        _driver.NextIds("a", 10);
+        _driver.NextIds("b", key: "k");
         _driver.Apply(new CreateSequenceCommand("tens", 10, 10));
     }
 
     [Fact]
-    public void No_sequence_gives_ids_before_somebody_has_said_from_where_on()
+    public void Sequence_is_fenced_after_a_restore_until_it_is_released()
     {
-        var restored = Restore();
-        var refused = restored.Next("a");
-        Assert.Equal((CommandStatus.Restored, 11), (refused.Status, refused.First));
-        Assert.Equal(CommandStatus.Restored, restored.Next("new since the backup".Replace(' ', '.')).Status);
-        Assert.Equal(1, restored.Next("b", key: "k").First); // What the backup knows is answered again.
+        var restored = RestoreFromBackup();
+        var rejected = restored.NextIds("a");
+        Assert.Equal((CommandStatus.FencedAfterRestore, 11), (rejected.Status, rejected.FirstValue));
+        Assert.Equal(
+            CommandStatus.FencedAfterRestore,
+            restored.NextIds("new since the backup".Replace(' ', '.')).Status
+        );
+        Assert.Equal(1, restored.NextIds("b", key: "k").FirstValue); // What the backup knows is answered again.
 
-        Assert.Equal(CommandStatus.Ok, restored.Apply(new ReleaseCommand("a", Above: 500)).Status);
-        Assert.Equal(501, restored.Next("a").First);
-        restored.Apply(new ReleaseCommand("a", Above: 500)); // Saying it twice skips nothing,
-        restored.Apply(new ReleaseCommand("a", Advance: 500));
-        Assert.Equal(502, restored.Next("a").First);
-        restored.Apply(new ReleaseCommand("a", Above: 900)); // and saying it better counts.
-        Assert.Equal(901, restored.Next("a").First);
-        Assert.Equal(CommandStatus.Restored, restored.Next("b").Status);
+        Assert.Equal(CommandStatus.Ok, restored.Apply(new ReleaseFenceCommand("a", LastUsedId: 500)).Status);
+        Assert.Equal(501, restored.NextIds("a").FirstValue);
+        restored.Apply(new ReleaseFenceCommand("a", LastUsedId: 500)); // Saying it twice skips nothing,
+        restored.Apply(new ReleaseFenceCommand("a", SkipCount: 500));
+        Assert.Equal(502, restored.NextIds("a").FirstValue);
+        restored.Apply(new ReleaseFenceCommand("a", LastUsedId: 900)); // and saying it better counts.
+        Assert.Equal(901, restored.NextIds("a").FirstValue);
+        Assert.Equal(CommandStatus.FencedAfterRestore, restored.NextIds("b").Status);
     }
 
     [Theory]
@@ -41,46 +44,49 @@ public sealed class RestoreTests
     [InlineData(10, 0, 20)]
     [InlineData(11, 0, 30)]
     [InlineData(0, 5, 60)]
-    public void Ids_stay_in_their_steps(long above, long advance, long next)
+    public void Release_keeps_IDs_aligned_to_the_step(long lastUsedId, long skipCount, long expectedNextId)
     {
-        var restored = Restore();
-        restored.Apply(new ReleaseCommand("tens", above, advance));
-        Assert.Equal(next, restored.Next("tens").First);
+        var restored = RestoreFromBackup();
+        restored.Apply(new ReleaseFenceCommand("tens", lastUsedId, skipCount));
+        Assert.Equal(expectedNextId, restored.NextIds("tens").FirstValue);
     }
 
     [Fact]
-    public void A_sequence_that_the_backup_does_not_know_begins_where_it_is_told()
+    public void Sequence_missing_from_the_backup_resumes_after_the_last_used_ID()
     {
-        var restored = Restore();
-        restored.Apply(new ReleaseCommand("c", Above: 70));
-        Assert.Equal(71, restored.Next("c").First);
+        var restored = RestoreFromBackup();
+        restored.Apply(new ReleaseFenceCommand("c", LastUsedId: 70));
+        Assert.Equal(71, restored.NextIds("c").FirstValue);
     }
 
     [Fact]
-    public void All_are_released_at_once_but_those_that_go_on_already()
+    public void Releasing_all_sequences_does_not_affect_those_already_released()
     {
-        var restored = Restore();
-        restored.Apply(new ReleaseCommand("a"));
-        restored.Apply(new ReleaseCommand("", Advance: 100));
-        Assert.Equal((11, 102), (restored.Next("a").First, restored.Next("b").First));
+        var restored = RestoreFromBackup();
+        restored.Apply(new ReleaseFenceCommand("a"));
+        restored.Apply(new ReleaseFenceCommand("", SkipCount: 100));
+        Assert.Equal((11, 102), (restored.NextIds("a").FirstValue, restored.NextIds("b").FirstValue));
 
         // Of a name that the backup does not know nobody has said how many ids it has given.
-        Assert.Equal(CommandStatus.Restored, restored.Next("c").Status);
-        restored.Apply(new ReleaseCommand(""));
-        Assert.Equal(1, restored.Next("c").First);
+        Assert.Equal(CommandStatus.FencedAfterRestore, restored.NextIds("c").Status);
+        restored.Apply(new ReleaseFenceCommand(""));
+        Assert.Equal(1, restored.NextIds("c").FirstValue);
         Assert.Empty(restored.State.Sequences.ListFences());
     }
 
     [Fact]
-    public void One_that_cannot_go_on_keeps_all_waiting()
+    public void Release_fails_for_all_if_one_sequence_would_be_exhausted()
     {
-        var restored = Restore();
+        var restored = RestoreFromBackup();
         Assert.Equal(
-            CommandStatus.Exhausted,
-            restored.Apply(new ReleaseCommand("", Advance: long.MaxValue / 10)).Status
+            CommandStatus.SequenceExhausted,
+            restored.Apply(new ReleaseFenceCommand("", SkipCount: long.MaxValue / 10)).Status
         );
-        Assert.Equal(CommandStatus.Exhausted, restored.Apply(new ReleaseCommand("a", Above: long.MaxValue)).Status);
-        Assert.Equal(CommandStatus.Restored, restored.Next("a").Status);
+        Assert.Equal(
+            CommandStatus.SequenceExhausted,
+            restored.Apply(new ReleaseFenceCommand("a", LastUsedId: long.MaxValue)).Status
+        );
+        Assert.Equal(CommandStatus.FencedAfterRestore, restored.NextIds("a").Status);
     }
 
     /// <summary>
@@ -88,96 +94,96 @@ public sealed class RestoreTests
     /// twice.
     /// </summary>
     [Fact]
-    public void No_id_is_given_twice_whatever_the_backup_has_missed()
+    public void No_ID_is_issued_twice_after_restoring_a_stale_backup()
     {
         for (var seed = 1; seed <= 200; seed++)
         {
             var random = new Random(seed);
-            var driver = new Driver();
-            var given = new Dictionary<string, long>();
-            Take(driver, random.Next(20));
-            var backup = driver.State.Image();
-            Take(driver, random.Next(20));
-            var state = Images.Restore(backup);
-            state.BeginAnew([1, 2, 3], Now);
-            var restored = new Driver(state);
-            foreach (var (name, last) in given.ToList())
+            var driver = new StateDriver();
+            var lastIssued = new Dictionary<string, long>();
+            IssueRandomIds(driver, random.Next(20));
+            var backup = driver.State.ToSnapshotBytes();
+            IssueRandomIds(driver, random.Next(20));
+            var state = SnapshotHelpers.Load(backup);
+            state.ResetForRestore([1, 2, 3], NowMs);
+            var restored = new StateDriver(state);
+            foreach (var (name, lastUsedId) in lastIssued.ToList())
             {
-                Assert.Equal(CommandStatus.Restored, restored.Next(name).Status);
-                restored.Apply(new ReleaseCommand(name, last));
-                Assert.True(restored.Next(name).First > last, $"{name} gives an id twice, seed {seed}.");
+                Assert.Equal(CommandStatus.FencedAfterRestore, restored.NextIds(name).Status);
+                restored.Apply(new ReleaseFenceCommand(name, lastUsedId));
+                Assert.True(restored.NextIds(name).FirstValue > lastUsedId, $"{name} gives an id twice, seed {seed}.");
             }
 
-            void Take(Driver from, int times)
+            void IssueRandomIds(StateDriver target, int requestCount)
             {
-                for (; times > 0; times--)
+                for (; requestCount > 0; requestCount--)
                 {
                     var name = $"s{random.Next(5)}";
-                    given[name] = from.Next(name, random.Next(1, 4)).Last;
+                    lastIssued[name] = target.NextIds(name, random.Next(1, 4)).LastValue;
                 }
             }
         }
     }
 
     [Theory]
-    [InlineData(30, CommandStatus.Removed, 31)]
+    [InlineData(30, CommandStatus.SequenceRemoved, 31)]
     [InlineData(40, CommandStatus.Ok, 41)]
-    public void A_removed_name_returns_only_if_its_last_ID_is_newer_than_the_removal(
-        long last,
+    public void Removed_name_is_recreated_only_if_its_last_ID_is_newer_than_the_removal(
+        long lastUsedId,
         CommandStatus status,
-        long next
+        long expectedNextId
     )
     {
-        _driver.Next("gone", 30);
+        _driver.NextIds("gone", 30);
         _driver.Apply(new RemoveSequenceCommand("gone"));
-        var restored = Restore();
-        restored.Apply(new ReleaseCommand("gone", last));
-        var result = new Driver(Images.Restore(restored.State.Image())).Next("gone");
-        Assert.Equal((status, next), (result.Status, result.First));
+        var restored = RestoreFromBackup();
+        restored.Apply(new ReleaseFenceCommand("gone", lastUsedId));
+        var result = new StateDriver(SnapshotHelpers.Load(restored.State.ToSnapshotBytes())).NextIds("gone");
+        Assert.Equal((status, expectedNextId), (result.Status, result.FirstValue));
     }
 
     [Fact]
-    public void A_refusal_that_a_session_keeps_is_in_snapshots()
+    public void Stored_fence_rejection_survives_a_snapshot()
     {
-        var restored = Restore();
+        var restored = RestoreFromBackup();
         Assert.Equal(
-            CommandStatus.Restored,
-            restored.Apply(new NextCommand("a"), new SessionPlace(restored.OpenSession(), 1, 1)).Status
+            CommandStatus.FencedAfterRestore,
+            restored.Apply(new NextIdsCommand("a"), new SessionRequestId(restored.OpenSession(), 1, 1)).Status
         );
-        Assert.Equal(restored.State.Hash, Images.Restore(restored.State.Image()).Hash);
+        Assert.Equal(restored.State.Hash, SnapshotHelpers.Load(restored.State.ToSnapshotBytes()).Hash);
     }
 
     [Fact]
-    public void What_waits_is_in_snapshots()
+    public void Fences_survive_a_snapshot()
     {
-        var restored = Restore();
-        restored.Apply(new ReleaseCommand("b"));
-        restored.Apply(new ReleaseCommand("a"));
-        var loaded = Images.Restore(restored.State.Image());
+        var restored = RestoreFromBackup();
+        restored.Apply(new ReleaseFenceCommand("b"));
+        restored.Apply(new ReleaseFenceCommand("a"));
+        var loaded = SnapshotHelpers.Load(restored.State.ToSnapshotBytes());
         Assert.Equal(restored.State.Hash, loaded.Hash);
-        Assert.Equal(CommandStatus.Restored, new Driver(loaded).Next("tens").Status);
+        Assert.Equal(CommandStatus.FencedAfterRestore, new StateDriver(loaded).NextIds("tens").Status);
     }
 
     [Fact]
-    public void Sessions_end_positions_go_far_on_and_topics_are_others()
+    public void Restore_ends_sessions_advances_the_position_and_changes_topic_IDs()
     {
         var session = _driver.OpenSession();
         _driver.Apply(new SetTopicCommand("news", default));
         var (position, id) = (_driver.State.Position, _driver.State.Topics.Find("news")!.Id);
-        var restored = Restore();
+        var restored = RestoreFromBackup();
         Assert.True(restored.State.Position > position + (1UL << 50));
         Assert.Equal(
-            CommandStatus.SessionUnknown,
-            restored.Apply(new NextCommand("a"), new SessionPlace(session, 1, 1)).Status
+            CommandStatus.SessionNotFound,
+            restored.Apply(new NextIdsCommand("a"), new SessionRequestId(session, 1, 1)).Status
         );
         Assert.NotEqual(id, restored.State.Topics.Find("news")!.Id);
     }
 
-    private Driver Restore()
+    private StateDriver RestoreFromBackup()
     {
-        var state = Images.Restore(_driver.State.Image());
-        state.BeginAnew([1, 2, 3], Now);
-        state.Capture().Verify();
-        return new Driver(state);
+        var state = SnapshotHelpers.Load(_driver.State.ToSnapshotBytes());
+        state.ResetForRestore([1, 2, 3], NowMs);
+        state.CreateSnapshot().Verify();
+        return new StateDriver(state);
     }
 }

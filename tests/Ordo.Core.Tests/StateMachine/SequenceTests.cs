@@ -2,129 +2,142 @@ namespace Ordo.StateMachine.Tests;
 
 public sealed class SequenceTests
 {
-    private readonly Driver _driver = new();
+    private readonly StateDriver _driver = new();
 
     [Fact]
-    public void Ids_follow_each_other_without_a_gap()
+    public void IDs_are_consecutive()
     {
-        Assert.Equal((1, 1), Ids(_driver.Next()));
-        Assert.Equal((2, 6), Ids(_driver.Next(count: 5)));
-        Assert.Equal((7, 7), Ids(_driver.Next()));
+        Assert.Equal((1, 1), GetIdRange(_driver.NextIds()));
+        Assert.Equal((2, 6), GetIdRange(_driver.NextIds(count: 5)));
+        Assert.Equal((7, 7), GetIdRange(_driver.NextIds()));
     }
 
     [Fact]
-    public void A_sequence_begins_at_its_start_and_goes_in_its_steps()
+    public void Sequence_honors_its_start_and_step()
     {
         _driver.Apply(new CreateSequenceCommand("a", Start: 100, Step: 10));
-        Assert.Equal(90, _driver.Sequence().Last);
+        Assert.Equal(90, _driver.GetSequence().LastId);
 
-        var result = _driver.Next(count: 3);
+        var result = _driver.NextIds(count: 3);
 
-        Assert.Equal((100, 120), Ids(result));
+        Assert.Equal((100, 120), GetIdRange(result));
         Assert.Equal(10, result.Step);
-        Assert.Equal(120, _driver.Sequence().Last);
+        Assert.Equal(120, _driver.GetSequence().LastId);
     }
 
     [Fact]
-    public void A_start_of_zero_with_a_large_step_begins_with_zero()
+    public void Sequence_can_start_at_zero_with_a_large_step()
     {
         _driver.Apply(new CreateSequenceCommand("a", Start: 0, Step: SequenceRules.MaxStep));
-        Assert.Equal((0, SequenceRules.MaxStep), Ids(_driver.Next(count: 2)));
+        Assert.Equal((0, SequenceRules.MaxStep), GetIdRange(_driver.NextIds(count: 2)));
     }
 
     [Fact]
-    public void The_last_id_is_two_to_the_63_minus_1_and_then_the_sequence_is_exhausted()
+    public void Sequence_is_exhausted_after_Int64_MaxValue()
     {
         _driver.Apply(new CreateSequenceCommand("a", Start: long.MaxValue - 2));
-        Assert.Equal(CommandStatus.Exhausted, _driver.Next(count: 4).Status);
-        Assert.Equal((long.MaxValue - 2, long.MaxValue), Ids(_driver.Next(count: 3)));
-        Assert.Equal(CommandStatus.Exhausted, _driver.Next().Status);
-        Assert.Equal(long.MaxValue, _driver.Sequence().Last);
+        Assert.Equal(CommandStatus.SequenceExhausted, _driver.NextIds(count: 4).Status);
+        Assert.Equal((long.MaxValue - 2, long.MaxValue), GetIdRange(_driver.NextIds(count: 3)));
+        Assert.Equal(CommandStatus.SequenceExhausted, _driver.NextIds().Status);
+        Assert.Equal(long.MaxValue, _driver.GetSequence().LastId);
     }
 
     [Fact]
-    public void A_step_that_would_pass_the_end_exhausts_the_sequence_before_the_end()
+    public void Step_that_would_overflow_exhausts_the_sequence()
     {
         _driver.Apply(new CreateSequenceCommand("a", Start: long.MaxValue, Step: SequenceRules.MaxStep));
-        Assert.Equal((long.MaxValue, long.MaxValue), Ids(_driver.Next()));
-        Assert.Equal(CommandStatus.Exhausted, _driver.Next(count: SequenceRules.MaxCount).Status);
+        Assert.Equal((long.MaxValue, long.MaxValue), GetIdRange(_driver.NextIds()));
+        Assert.Equal(CommandStatus.SequenceExhausted, _driver.NextIds(count: SequenceRules.MaxCount).Status);
     }
 
     [Fact]
-    public void An_unknown_sequence_is_created_only_when_asked()
+    public void Missing_sequence_is_created_only_on_request()
     {
-        Assert.Equal(CommandStatus.NotFound, _driver.Next(create: false).Status);
+        Assert.Equal(CommandStatus.NotFound, _driver.NextIds(create: false).Status);
         Assert.Equal(0, _driver.State.Sequences.Count);
-        Assert.Equal((1, 1), Ids(_driver.Next(create: true)));
-        Assert.Equal((2, 2), Ids(_driver.Next(create: false)));
+        Assert.Equal((1, 1), GetIdRange(_driver.NextIds(create: true)));
+        Assert.Equal((2, 2), GetIdRange(_driver.NextIds(create: false)));
     }
 
     [Fact]
-    public void Creating_the_same_again_is_fine_and_says_so()
+    public void Creating_an_identical_sequence_succeeds_and_reports_that_it_existed()
     {
         var create = new CreateSequenceCommand("a", 5, 2);
         Assert.Equal(
             (CommandStatus.Ok, false),
-            (_driver.Apply(create).Status, _driver.Apply(new RemoveSequenceCommand("b")).Existed)
+            (_driver.Apply(create).Status, _driver.Apply(new RemoveSequenceCommand("b")).AlreadyExisted)
         );
-        _driver.Next(count: 3);
+        _driver.NextIds(count: 3);
 
-        var again = _driver.Apply(create);
+        var recreated = _driver.Apply(create);
 
-        Assert.Equal(CommandStatus.Ok, again.Status);
-        Assert.True(again.Existed);
-        Assert.Equal((5, 2, 9), (again.Start, again.Step, again.Last));
-        Assert.Equal(9, _driver.Sequence().Last);
+        Assert.Equal(CommandStatus.Ok, recreated.Status);
+        Assert.True(recreated.AlreadyExisted);
+        Assert.Equal((5, 2, 9), (recreated.SequenceStart, recreated.Step, recreated.LastValue));
+        Assert.Equal(9, _driver.GetSequence().LastId);
     }
 
     [Theory]
     [InlineData(6, 2, null)]
     [InlineData(5, 3, null)]
     [InlineData(5, 2, 1000L)]
-    public void Creating_it_differently_is_refused_and_tells_what_is_there(long start, long step, long? retention)
+    public void Creating_with_different_settings_fails_and_returns_the_existing_ones(
+        long start,
+        long step,
+        long? retentionMs
+    )
     {
         _driver.Apply(new CreateSequenceCommand("a", 5, 2));
 
-        var result = _driver.Apply(new CreateSequenceCommand("a", start, step, retention));
+        var result = _driver.Apply(new CreateSequenceCommand("a", start, step, retentionMs));
 
-        Assert.Equal(CommandStatus.Differs, result.Status);
-        Assert.Equal((5, 2, RequestKey.DefaultRetentionMs), (result.Start, result.Step, result.KeyRetentionMs));
-    }
-
-    [Fact]
-    public void Creating_it_again_without_a_retention_of_keys_takes_the_one_that_is_there()
-    {
-        _driver.Apply(new CreateSequenceCommand("a", KeyRetentionMs: 1000));
-        var again = _driver.Apply(new CreateSequenceCommand("a"));
-        Assert.Equal((CommandStatus.Ok, true, 1000), (again.Status, again.Existed, again.KeyRetentionMs));
-    }
-
-    [Fact]
-    public void A_sequence_made_by_next_is_the_same_as_one_created_with_the_defaults()
-    {
-        _driver.Next();
-        Assert.Equal(CommandStatus.Ok, _driver.Apply(new CreateSequenceCommand("a")).Status);
+        Assert.Equal(CommandStatus.ConfigurationMismatch, result.Status);
         Assert.Equal(
-            CommandStatus.Ok,
-            _driver.Apply(new CreateSequenceCommand("a", 1, 1, RequestKey.DefaultRetentionMs)).Status
+            (5, 2, IdempotencyKeyRules.DefaultRetentionMs),
+            (result.SequenceStart, result.Step, result.KeyRetentionMs)
         );
     }
 
     [Fact]
-    public void A_removed_sequence_comes_back_only_by_create_and_starts_afresh()
+    public void Recreating_without_a_key_retention_keeps_the_existing_one()
     {
-        _driver.Next(count: 10);
+        _driver.Apply(new CreateSequenceCommand("a", KeyRetentionMs: 1000));
+        var recreated = _driver.Apply(new CreateSequenceCommand("a"));
+        Assert.Equal(
+            (CommandStatus.Ok, true, 1000),
+            (recreated.Status, recreated.AlreadyExisted, recreated.KeyRetentionMs)
+        );
+    }
+
+    [Fact]
+    public void Implicitly_created_sequence_has_the_default_settings()
+    {
+        _driver.NextIds();
+        Assert.Equal(CommandStatus.Ok, _driver.Apply(new CreateSequenceCommand("a")).Status);
+        Assert.Equal(
+            CommandStatus.Ok,
+            _driver.Apply(new CreateSequenceCommand("a", 1, 1, IdempotencyKeyRules.DefaultRetentionMs)).Status
+        );
+    }
+
+    [Fact]
+    public void Removed_sequence_must_be_recreated_explicitly_and_restarts()
+    {
+        _driver.NextIds(count: 10);
         Assert.Equal(CommandStatus.Ok, _driver.Apply(new RemoveSequenceCommand("a")).Status);
         Assert.Equal(CommandStatus.NotFound, _driver.Apply(new RemoveSequenceCommand("a")).Status);
         Assert.False(_driver.State.Sequences.TryGet("a", out _));
-        Assert.Equal((CommandStatus.Removed, 11), (_driver.Next().Status, _driver.Next(key: "k").First));
-        Assert.Equal(CommandStatus.NotFound, _driver.Next(create: false).Status);
-        Assert.Equal((0, 0), (_driver.State.Sequences.Count, _driver.State.KeyCount));
+        Assert.Equal(
+            (CommandStatus.SequenceRemoved, 11),
+            (_driver.NextIds().Status, _driver.NextIds(key: "k").FirstValue)
+        );
+        Assert.Equal(CommandStatus.NotFound, _driver.NextIds(create: false).Status);
+        Assert.Equal((0, 0), (_driver.State.Sequences.Count, _driver.State.IdempotencyKeyCount));
 
         var created = _driver.Apply(new CreateSequenceCommand("a"));
-        Assert.Equal((CommandStatus.Ok, false, 11), (created.Status, created.Existed, created.First));
-        Assert.Equal((1, 1), Ids(_driver.Next()));
-        Assert.Equal(0, _driver.Apply(new CreateSequenceCommand("a")).First);
+        Assert.Equal((CommandStatus.Ok, false, 11), (created.Status, created.AlreadyExisted, created.FirstValue));
+        Assert.Equal((1, 1), GetIdRange(_driver.NextIds()));
+        Assert.Equal(0, _driver.Apply(new CreateSequenceCommand("a")).FirstValue);
     }
 
     [Fact]
@@ -133,47 +146,47 @@ public sealed class SequenceTests
         string[] names = ["b", "B", "a:1", "a", "a.1", "Z", "a-1", "_", "0"];
         foreach (var name in names)
         {
-            _driver.Next(name);
+            _driver.NextIds(name);
         }
 
         _driver.Apply(new RemoveSequenceCommand("b"));
 
-        Assert.Equal(["0", "B", "Z"], Names("", 3));
-        Assert.Equal(["_", "a", "a-1"], Names("Z", 3));
-        Assert.Equal(["a.1", "a:1"], Names("a-1", 3));
-        Assert.Equal(["a", "a-1", "a.1", "a:1"], Names("`", 10));
-        Assert.Empty(Names("a:1", 10));
-        Assert.Empty(Names("", 0));
+        Assert.Equal(["0", "B", "Z"], ListNames("", 3));
+        Assert.Equal(["_", "a", "a-1"], ListNames("Z", 3));
+        Assert.Equal(["a.1", "a:1"], ListNames("a-1", 3));
+        Assert.Equal(["a", "a-1", "a.1", "a:1"], ListNames("`", 10));
+        Assert.Empty(ListNames("a:1", 10));
+        Assert.Empty(ListNames("", 0));
     }
 
     [Fact]
-    public void Every_applied_command_takes_one_position_whether_it_succeeds_or_not()
+    public void Every_applied_command_advances_the_position_even_if_it_fails()
     {
-        _driver.Next();
-        _driver.Next("b", create: false);
+        _driver.NextIds();
+        _driver.NextIds("b", create: false);
         _driver.Apply(new CloseSessionCommand(77));
         Assert.Equal(3UL, _driver.State.Position);
     }
 
     [Fact]
-    public void Time_never_goes_back()
+    public void Time_never_decreases()
     {
-        _driver.Next();
+        _driver.NextIds();
         var time = _driver.State.TimeMs;
         _driver.TimeMs -= 5000;
-        _driver.Next();
+        _driver.NextIds();
         Assert.Equal(time, _driver.State.TimeMs);
         _driver.TimeMs += 5001;
-        _driver.Next();
+        _driver.NextIds();
         Assert.Equal(time + 1, _driver.State.TimeMs);
     }
 
-    private static (long First, long Last) Ids(CommandResult result)
+    private static (long First, long Last) GetIdRange(CommandResult result)
     {
         Assert.Equal(CommandStatus.Ok, result.Status);
-        return (result.First, result.Last);
+        return (result.FirstValue, result.LastValue);
     }
 
-    private IEnumerable<string> Names(string after, int limit) =>
+    private IEnumerable<string> ListNames(string after, int limit) =>
         _driver.State.Sequences.List(after, limit).Select(info => info.Name);
 }

@@ -2,269 +2,300 @@ namespace Ordo.StateMachine.Tests;
 
 public sealed class SessionTests
 {
-    private readonly Driver _driver = new();
+    private readonly StateDriver _driver = new();
 
     [Fact]
-    public void A_session_is_named_by_the_position_of_its_open_command()
+    public void Session_ID_is_the_position_of_its_open_command()
     {
-        _driver.Next();
+        _driver.NextIds();
         Assert.Equal(2UL, _driver.OpenSession());
         Assert.Equal(3UL, _driver.OpenSession());
     }
 
     [Fact]
-    public void A_request_sent_again_gets_its_answer_again_and_is_not_executed()
+    public void Retry_returns_the_stored_response_without_executing()
     {
         var id = _driver.OpenSession();
-        var first = Request(id, 1, 1);
-        Request(id, 2, 1);
+        var first = SendRequest(id, 1, 1);
+        SendRequest(id, 2, 1);
 
-        var again = Request(id, 1, 1);
+        var retry = SendRequest(id, 1, 1);
 
-        Assert.Equal((1, false), (first.First, first.Repeated));
-        Assert.Equal(first with { Repeated = true }, again);
-        Assert.Equal(2, _driver.Sequence().Last);
+        Assert.Equal((1, false), (first.FirstValue, first.IsReplayed));
+        Assert.Equal(first with { IsReplayed = true }, retry);
+        Assert.Equal(2, _driver.GetSequence().LastId);
     }
 
     [Fact]
-    public void A_failure_is_an_answer_too()
+    public void Failure_responses_are_stored_too()
     {
         var id = _driver.OpenSession();
-        var refused = _driver.Apply(new NextCommand("a", CreateIfMissing: false), new SessionPlace(id, 1, 1));
-        _driver.Next();
-        var again = _driver.Apply(new NextCommand("a", CreateIfMissing: false), new SessionPlace(id, 1, 1));
+        var rejected = _driver.Apply(new NextIdsCommand("a", CreateIfMissing: false), new SessionRequestId(id, 1, 1));
+        _driver.NextIds();
+        var retry = _driver.Apply(new NextIdsCommand("a", CreateIfMissing: false), new SessionRequestId(id, 1, 1));
 
-        Assert.Equal(CommandStatus.NotFound, refused.Status);
-        Assert.Equal(refused with { Repeated = true }, again);
+        Assert.Equal(CommandStatus.NotFound, rejected.Status);
+        Assert.Equal(rejected with { IsReplayed = true }, retry);
     }
 
     [Fact]
     public void Requests_may_arrive_out_of_order()
     {
         var id = _driver.OpenSession();
-        Assert.Equal([1, 2, 3], new[] { 3UL, 1UL, 2UL }.Select(number => Request(id, number, 1).First));
-        Assert.Equal([2, 3, 1], new[] { 1UL, 2UL, 3UL }.Select(number => Request(id, number, 1).First));
-        Assert.Equal(3, _driver.Sequence().Last);
+        Assert.Equal([1, 2, 3], new[] { 3UL, 1UL, 2UL }.Select(number => SendRequest(id, number, 1).FirstValue));
+        Assert.Equal([2, 3, 1], new[] { 1UL, 2UL, 3UL }.Select(number => SendRequest(id, number, 1).FirstValue));
+        Assert.Equal(3, _driver.GetSequence().LastId);
     }
 
     [Fact]
-    public void Answers_below_the_lowest_awaited_number_are_dropped_for_good()
+    public void Responses_below_the_lowest_pending_number_are_discarded()
     {
         var id = _driver.OpenSession();
-        Request(id, 1, 1);
-        Request(id, 2, 1);
-        Request(id, 3, 3);
+        SendRequest(id, 1, 1);
+        SendRequest(id, 2, 1);
+        SendRequest(id, 3, 3);
 
-        Assert.Equal(1, _driver.State.Sessions.AnswerCount);
-        Assert.Equal(CommandStatus.AnswerDropped, Request(id, 2, 1).Status);
-        Assert.Equal(CommandStatus.AnswerDropped, Request(id, 1, 1).Status);
-        Assert.Equal((3, true), (Request(id, 3, 1).First, Request(id, 3, 3).Repeated));
-        Assert.Equal(3, _driver.Sequence().Last);
+        Assert.Equal(1, _driver.State.Sessions.ResponseCount);
+        Assert.Equal(CommandStatus.ResponseDiscarded, SendRequest(id, 2, 1).Status);
+        Assert.Equal(CommandStatus.ResponseDiscarded, SendRequest(id, 1, 1).Status);
+        Assert.Equal((3, true), (SendRequest(id, 3, 1).FirstValue, SendRequest(id, 3, 3).IsReplayed));
+        Assert.Equal(3, _driver.GetSequence().LastId);
     }
 
     [Fact]
-    public void At_most_1024_answers_are_kept_and_a_request_beyond_is_refused()
+    public void Rejects_a_request_beyond_the_window_of_1024_responses()
     {
         var id = _driver.OpenSession();
-        for (ulong number = 10; number < 10 + SessionPlace.Window; number++)
+        for (ulong number = 10; number < 10 + SessionRequestId.WindowSize; number++)
         {
-            Assert.Equal(CommandStatus.Ok, Request(id, number, 10).Status);
+            Assert.Equal(CommandStatus.Ok, SendRequest(id, number, 10).Status);
         }
 
-        Assert.Equal(SessionPlace.Window, _driver.State.Sessions.AnswerCount);
-        Assert.Equal(CommandStatus.SessionWindow, Request(id, 10 + SessionPlace.Window, 10).Status);
-        Assert.Equal(CommandStatus.Ok, Request(id, 10 + SessionPlace.Window, 11).Status);
-        Assert.Equal(SessionPlace.Window, _driver.State.Sessions.AnswerCount);
-        Assert.Equal(SessionPlace.Window + 1, _driver.Sequence().Last);
+        Assert.Equal(SessionRequestId.WindowSize, _driver.State.Sessions.ResponseCount);
+        Assert.Equal(CommandStatus.SessionWindowExceeded, SendRequest(id, 10 + SessionRequestId.WindowSize, 10).Status);
+        Assert.Equal(CommandStatus.Ok, SendRequest(id, 10 + SessionRequestId.WindowSize, 11).Status);
+        Assert.Equal(SessionRequestId.WindowSize, _driver.State.Sessions.ResponseCount);
+        Assert.Equal(SessionRequestId.WindowSize + 1, _driver.GetSequence().LastId);
     }
 
     [Fact]
-    public void Whether_a_request_would_be_refused_is_known_before_it_is_ordered()
+    public void Precheck_predicts_a_rejection_before_the_request_is_proposed()
     {
         var id = _driver.OpenSession();
-        Request(id, 5, 5);
+        SendRequest(id, 5, 5);
 
         Assert.Equal(
-            CommandStatus.SessionWindow,
-            _driver.State.Sessions.WouldRefuse(new SessionPlace(id, 6 + 1024, 6))
+            CommandStatus.SessionWindowExceeded,
+            _driver.State.Sessions.PrecheckRequest(new SessionRequestId(id, 6 + 1024, 6))
         );
         Assert.Equal(
-            CommandStatus.SessionWindow,
-            _driver.State.Sessions.WouldRefuse(new SessionPlace(99, 6 + 1024, 6))
+            CommandStatus.SessionWindowExceeded,
+            _driver.State.Sessions.PrecheckRequest(new SessionRequestId(99, 6 + 1024, 6))
         );
-        Assert.Equal(CommandStatus.AnswerDropped, _driver.State.Sessions.WouldRefuse(new SessionPlace(id, 4, 4)));
-        Assert.Equal(CommandStatus.None, _driver.State.Sessions.WouldRefuse(new SessionPlace(id, 5, 5)));
-        Assert.Equal(CommandStatus.None, _driver.State.Sessions.WouldRefuse(new SessionPlace(id, 6 + 1023, 6)));
-        Assert.Equal(CommandStatus.None, _driver.State.Sessions.WouldRefuse(new SessionPlace(99, 1, 1)));
+        Assert.Equal(
+            CommandStatus.ResponseDiscarded,
+            _driver.State.Sessions.PrecheckRequest(new SessionRequestId(id, 4, 4))
+        );
+        Assert.Equal(CommandStatus.None, _driver.State.Sessions.PrecheckRequest(new SessionRequestId(id, 5, 5)));
+        Assert.Equal(CommandStatus.None, _driver.State.Sessions.PrecheckRequest(new SessionRequestId(id, 6 + 1023, 6)));
+        Assert.Equal(CommandStatus.None, _driver.State.Sessions.PrecheckRequest(new SessionRequestId(99, 1, 1)));
     }
 
     [Fact]
-    public void A_closed_session_is_unknown_and_its_answers_are_gone()
+    public void Closing_a_session_removes_it_and_its_responses()
     {
         var id = _driver.OpenSession();
-        Request(id, 1, 1);
+        SendRequest(id, 1, 1);
         Assert.Equal(CommandStatus.Ok, _driver.Apply(new CloseSessionCommand(id)).Status);
 
-        Assert.Equal(CommandStatus.SessionUnknown, _driver.Apply(new CloseSessionCommand(id)).Status);
-        Assert.Equal(CommandStatus.SessionUnknown, Request(id, 2, 1).Status);
-        Assert.Equal((0, 0), (_driver.State.Sessions.Count, _driver.State.Sessions.AnswerCount));
-        Assert.Equal(1, _driver.Sequence().Last);
+        Assert.Equal(CommandStatus.SessionNotFound, _driver.Apply(new CloseSessionCommand(id)).Status);
+        Assert.Equal(CommandStatus.SessionNotFound, SendRequest(id, 2, 1).Status);
+        Assert.Equal((0, 0), (_driver.State.Sessions.Count, _driver.State.Sessions.ResponseCount));
+        Assert.Equal(1, _driver.GetSequence().LastId);
     }
 
     [Fact]
     public void A_session_may_close_itself()
     {
         var id = _driver.OpenSession();
-        Assert.Equal(CommandStatus.Ok, _driver.Apply(new CloseSessionCommand(id), new SessionPlace(id, 1, 1)).Status);
-        Assert.Equal((0, 0), (_driver.State.Sessions.Count, _driver.State.Sessions.AnswerCount));
-        _driver.State.Capture().Verify();
+        Assert.Equal(
+            CommandStatus.Ok,
+            _driver.Apply(new CloseSessionCommand(id), new SessionRequestId(id, 1, 1)).Status
+        );
+        Assert.Equal((0, 0), (_driver.State.Sessions.Count, _driver.State.Sessions.ResponseCount));
+        _driver.State.CreateSnapshot().Verify();
     }
 
     [Fact]
-    public void A_session_idle_for_more_than_24_hours_is_dropped()
+    public void Session_expires_after_24_idle_hours()
     {
         var idle = _driver.OpenSession();
         var busy = _driver.OpenSession();
-        _driver.TimeMs += Driver.Day;
-        Assert.Equal(CommandStatus.Ok, Request(busy, 1, 1).Status);
+        _driver.TimeMs += StateDriver.DayMs;
+        Assert.Equal(CommandStatus.Ok, SendRequest(busy, 1, 1).Status);
         Assert.Equal(2, _driver.State.Sessions.Count);
 
         _driver.TimeMs += 1;
-        _driver.Next();
+        _driver.NextIds();
 
         Assert.Equal(1, _driver.State.Sessions.Count);
-        Assert.Equal(CommandStatus.SessionUnknown, Request(idle, 1, 1).Status);
-        Assert.True(Request(busy, 1, 1).Repeated);
+        Assert.Equal(CommandStatus.SessionNotFound, SendRequest(idle, 1, 1).Status);
+        Assert.True(SendRequest(busy, 1, 1).IsReplayed);
     }
 
     [Fact]
-    public void A_session_that_is_due_but_not_swept_yet_is_unknown_already()
+    public void Expired_session_is_not_found_even_before_it_is_swept()
     {
-        var driver = new Driver(new StateLimits { SessionsSweptPerCommand = 1 });
+        var driver = new StateDriver(new StateLimits { MaxSessionsExpiredPerCommand = 1 });
         ulong[] ids = [driver.OpenSession(), driver.OpenSession(), driver.OpenSession()];
-        driver.TimeMs += Driver.Day + 1;
+        driver.TimeMs += StateDriver.DayMs + 1;
 
-        var last = driver.Apply(new NextCommand("a"), new SessionPlace(ids[2], 1, 1));
+        var last = driver.Apply(new NextIdsCommand("a"), new SessionRequestId(ids[2], 1, 1));
 
-        Assert.Equal(CommandStatus.SessionUnknown, last.Status);
+        Assert.Equal(CommandStatus.SessionNotFound, last.Status);
         Assert.Equal(1, driver.State.Sessions.Count);
-        Assert.False(driver.State.TryAnswer(ids[1], 1, out _));
+        Assert.False(driver.State.TryGetStoredResult(ids[1], 1, out _));
     }
 
     [Fact]
-    public void A_kept_answer_can_be_read()
+    public void Stored_response_can_be_looked_up()
     {
         var id = _driver.OpenSession();
-        var result = Request(id, 4, 2);
-        Assert.True(_driver.State.TryAnswer(id, 4, out var answer));
-        Assert.Equal(result, answer);
-        Assert.False(_driver.State.TryAnswer(id, 3, out _));
-        Assert.False(_driver.State.TryAnswer(id + 1, 4, out _));
+        var result = SendRequest(id, 4, 2);
+        Assert.True(_driver.State.TryGetStoredResult(id, 4, out var response));
+        Assert.Equal(result, response);
+        Assert.False(_driver.State.TryGetStoredResult(id, 3, out _));
+        Assert.False(_driver.State.TryGetStoredResult(id + 1, 4, out _));
     }
 
     [Fact]
-    public void What_a_snapshot_covers_is_answered_from_it_by_number_or_by_key()
+    public void Result_is_found_in_a_snapshot_by_request_number_or_key()
     {
         var id = _driver.OpenSession();
-        var keyed = new NextCommand("a", 2, Key: "k");
-        var byNumber = Request(id, 1, 1);
-        var byKey = _driver.Apply(keyed);
-        var restored = Images.Restore(_driver.State.Image());
+        var keyedCommand = new NextIdsCommand("a", 2, IdempotencyKey: "k");
+        var byNumber = SendRequest(id, 1, 1);
+        var byKey = _driver.Apply(keyedCommand);
+        var restored = SnapshotHelpers.Load(_driver.State.ToSnapshotBytes());
 
         Assert.True(
-            restored.TryFindAnswer(new SessionPlace(id, 1, 1), new NextCommand("a"), Principal.System, out var answer)
+            restored.TryFindResult(
+                new SessionRequestId(id, 1, 1),
+                new NextIdsCommand("a"),
+                Principal.System,
+                out var response
+            )
         );
-        Assert.Equal(byNumber, answer);
+        Assert.Equal(byNumber, response);
         Assert.True(
-            restored.TryFindAnswer(new SessionPlace(id, 1, 1), new NextCommand("b"), Principal.System, out answer)
+            restored.TryFindResult(
+                new SessionRequestId(id, 1, 1),
+                new NextIdsCommand("b"),
+                Principal.System,
+                out response
+            )
         );
-        Assert.Equal(CommandResult.Of(CommandStatus.NumberReused), answer);
-        Assert.True(restored.TryFindAnswer(new SessionPlace(id, 2, 1), keyed, Principal.System, out answer));
-        Assert.Equal(byKey, answer);
-        Assert.True(restored.TryFindAnswer(null, keyed, Principal.System, out _));
-        Assert.False(restored.TryFindAnswer(null, keyed with { Count = 3 }, Principal.System, out _));
-        Assert.False(restored.TryFindAnswer(null, keyed with { Key = null }, Principal.System, out _));
-        Assert.False(restored.TryFindAnswer(new SessionPlace(id, 2, 1), new NextCommand("a"), Principal.System, out _));
-        Assert.False(restored.TryFindAnswer(null, new RemoveSequenceCommand("a"), Principal.System, out _));
+        Assert.Equal(CommandResult.FromStatus(CommandStatus.RequestNumberReused), response);
+        Assert.True(
+            restored.TryFindResult(new SessionRequestId(id, 2, 1), keyedCommand, Principal.System, out response)
+        );
+        Assert.Equal(byKey, response);
+        Assert.True(restored.TryFindResult(null, keyedCommand, Principal.System, out _));
+        Assert.False(restored.TryFindResult(null, keyedCommand with { Count = 3 }, Principal.System, out _));
+        Assert.False(
+            restored.TryFindResult(null, keyedCommand with { IdempotencyKey = null }, Principal.System, out _)
+        );
+        Assert.False(
+            restored.TryFindResult(new SessionRequestId(id, 2, 1), new NextIdsCommand("a"), Principal.System, out _)
+        );
+        Assert.False(restored.TryFindResult(null, new RemoveSequenceCommand("a"), Principal.System, out _));
     }
 
     [Fact]
-    public void A_number_used_for_another_request_is_refused_and_changes_nothing()
+    public void Rejects_a_request_number_reused_for_a_different_command()
     {
         var id = _driver.OpenSession();
-        var first = _driver.Apply(new NextCommand("a"), new SessionPlace(id, 1, 1));
+        var first = _driver.Apply(new NextIdsCommand("a"), new SessionRequestId(id, 1, 1));
         Command[] others =
         [
-            new NextCommand("b"),
-            new NextCommand("a", 2),
-            new NextCommand("a", 1, CreateIfMissing: false),
-            new NextCommand("a", Key: "k"),
+            new NextIdsCommand("b"),
+            new NextIdsCommand("a", 2),
+            new NextIdsCommand("a", 1, CreateIfMissing: false),
+            new NextIdsCommand("a", IdempotencyKey: "k"),
             new RemoveSequenceCommand("a"),
             new CreateSequenceCommand("b"),
             new OpenSessionCommand(),
             new CloseSessionCommand(id),
         ];
         Assert.All(others, other =>
-            Assert.Equal(CommandResult.Of(CommandStatus.NumberReused), _driver.Apply(other, new SessionPlace(id, 1, 1)))
+            Assert.Equal(
+                CommandResult.FromStatus(CommandStatus.RequestNumberReused),
+                _driver.Apply(other, new SessionRequestId(id, 1, 1))
+            )
         );
-        Assert.Equal(first with { Repeated = true }, _driver.Apply(new NextCommand("a"), new SessionPlace(id, 1, 1)));
+        Assert.Equal(
+            first with
+            {
+                IsReplayed = true,
+            },
+            _driver.Apply(new NextIdsCommand("a"), new SessionRequestId(id, 1, 1))
+        );
         Assert.Equal(["a"], _driver.State.Sequences.List("", 10).Select(sequence => sequence.Name));
     }
 
     [Fact]
-    public void A_key_and_a_session_hold_both()
+    public void Idempotency_key_and_session_both_deduplicate()
     {
         var id = _driver.OpenSession();
-        var next = new NextCommand("a", Key: "k");
-        var first = _driver.Apply(next, new SessionPlace(id, 1, 1));
-        var sameNumber = _driver.Apply(next, new SessionPlace(id, 1, 1));
-        var sameKey = _driver.Apply(next, new SessionPlace(id, 2, 1));
-        var reused = _driver.Apply(next with { Count = 2 }, new SessionPlace(id, 3, 1));
+        var next = new NextIdsCommand("a", IdempotencyKey: "k");
+        var first = _driver.Apply(next, new SessionRequestId(id, 1, 1));
+        var sameNumber = _driver.Apply(next, new SessionRequestId(id, 1, 1));
+        var sameKey = _driver.Apply(next, new SessionRequestId(id, 2, 1));
+        var reused = _driver.Apply(next with { Count = 2 }, new SessionRequestId(id, 3, 1));
         var withoutSession = _driver.Apply(next);
 
-        Assert.Equal(first with { Repeated = true }, sameNumber);
-        Assert.Equal(first with { KeyRepeated = true }, sameKey);
-        Assert.Equal(CommandStatus.KeyReused, reused.Status);
-        Assert.Equal(first with { KeyRepeated = true }, withoutSession);
-        Assert.Equal(1, _driver.Sequence().Last);
+        Assert.Equal(first with { IsReplayed = true }, sameNumber);
+        Assert.Equal(first with { IsReplayedByKey = true }, sameKey);
+        Assert.Equal(CommandStatus.IdempotencyKeyReused, reused.Status);
+        Assert.Equal(first with { IsReplayedByKey = true }, withoutSession);
+        Assert.Equal(1, _driver.GetSequence().LastId);
     }
 
     [Fact]
-    public void A_request_sent_again_in_its_session_hears_of_its_key_what_it_heard_first()
+    public void Session_retry_preserves_the_original_replayed_by_key_flag()
     {
         var id = _driver.OpenSession();
-        var next = new NextCommand("a", Key: "k");
-        _driver.Apply(next, new SessionPlace(id, 1, 1));
-        _driver.Apply(next, new SessionPlace(id, 2, 1));
-        var restored = new Driver(Images.Restore(_driver.State.Image()));
+        var next = new NextIdsCommand("a", IdempotencyKey: "k");
+        _driver.Apply(next, new SessionRequestId(id, 1, 1));
+        _driver.Apply(next, new SessionRequestId(id, 2, 1));
+        var restored = new StateDriver(SnapshotHelpers.Load(_driver.State.ToSnapshotBytes()));
 
         Assert.All([_driver, restored], driver =>
         {
             var (first, second) = (
-                driver.Apply(next, new SessionPlace(id, 1, 1)),
-                driver.Apply(next, new SessionPlace(id, 2, 1))
+                driver.Apply(next, new SessionRequestId(id, 1, 1)),
+                driver.Apply(next, new SessionRequestId(id, 2, 1))
             );
-            Assert.Equal((true, false), (first.Repeated, first.KeyRepeated));
-            Assert.Equal((true, true), (second.Repeated, second.KeyRepeated));
+            Assert.Equal((true, false), (first.IsReplayed, first.IsReplayedByKey));
+            Assert.Equal((true, true), (second.IsReplayed, second.IsReplayedByKey));
         });
     }
 
     [Fact]
-    public void The_same_request_from_two_members_at_once_is_executed_once()
+    public void Same_request_through_two_members_is_executed_once()
     {
         var id = _driver.OpenSession();
-        var request = new SessionPlace(id, 1, 1);
-        var one = _driver.State.Apply(
-            _driver.Encode(new Origin(new Primitives.MemberId(2), 1, 1), new NextCommand("a"), request)
+        var request = new SessionRequestId(id, 1, 1);
+        var first = _driver.State.Apply(
+            _driver.Encode(new Origin(new Primitives.MemberId(2), 1, 1), new NextIdsCommand("a"), request)
         );
-        var two = _driver.State.Apply(
-            _driver.Encode(new Origin(new Primitives.MemberId(3), 1, 1), new NextCommand("a"), request)
+        var second = _driver.State.Apply(
+            _driver.Encode(new Origin(new Primitives.MemberId(3), 1, 1), new NextIdsCommand("a"), request)
         );
 
-        Assert.Equal(one.Result with { Repeated = true }, two.Result);
-        Assert.Equal(1, _driver.Sequence().Last);
+        Assert.Equal(first.Result with { IsReplayed = true }, second.Result);
+        Assert.Equal(1, _driver.GetSequence().LastId);
     }
 
-    private CommandResult Request(ulong id, ulong number, ulong lowest) =>
-        _driver.Apply(new NextCommand("a"), new SessionPlace(id, number, lowest));
+    private CommandResult SendRequest(ulong id, ulong number, ulong lowestPending) =>
+        _driver.Apply(new NextIdsCommand("a"), new SessionRequestId(id, number, lowestPending));
 }

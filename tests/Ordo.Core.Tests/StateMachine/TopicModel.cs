@@ -4,13 +4,13 @@ using Ordo.Primitives;
 namespace Ordo.StateMachine.Tests;
 
 /// <summary>
-/// Topics as one would explain them: plain lists, everything counted afresh. The other half of <see cref="Model"/>.
+/// Topics as one would explain them: plain lists, everything counted afresh. The other half of <see cref="StateModel"/>.
 /// </summary>
 internal sealed class TopicModel(StateLimits limits)
 {
-    private readonly SortedDictionary<string, Topic> _topics = new(StringComparer.Ordinal);
+    private readonly SortedDictionary<string, ModelTopic> _topics = new(StringComparer.Ordinal);
 
-    private long _quota = Quotas.Default.TopicBytes;
+    private long _quotaBytes = Quotas.Default.TopicBytes;
 
     public int KeyCount => _topics.Values.Sum(topic => topic.Keys.Count);
 
@@ -19,340 +19,374 @@ internal sealed class TopicModel(StateLimits limits)
     /// <summary>All that readers see, as text.</summary>
     public override string ToString() =>
         string.Concat(
-            _topics.Select(each =>
-                Line(
-                    each.Key,
-                    each.Value.Id,
-                    each.Value.First,
-                    each.Value.Last,
-                    each.Value.Bytes,
-                    each.Value.Limits,
-                    each.Value.Readers,
-                    each.Value.Messages,
-                    each.Value.Checkpoints.Count > 0 ? each.Value.Checkpoints[^1] : new Checkpoint(0, 0, [])
+            _topics.Select(entry =>
+                FormatTopic(
+                    entry.Key,
+                    entry.Value.Id,
+                    entry.Value.FirstOffset,
+                    entry.Value.LastOffset,
+                    entry.Value.Bytes,
+                    entry.Value.Retention,
+                    entry.Value.Consumers,
+                    entry.Value.Messages,
+                    entry.Value.Checkpoints.Count > 0 ? entry.Value.Checkpoints[^1] : new ModelCheckpoint(0, 0, [])
                 )
             )
         );
 
     /// <summary>The same of the real topics.</summary>
-    public static string Shown(TopicTable topics) =>
+    public static string Describe(TopicTable topics) =>
         string.Concat(
             topics
                 .List("", 100)
-                .Select(view =>
+                .Select(description =>
                 {
-                    var messages = topics.Read(view.Name, new TopicPlace(view.Id, view.First))?.Messages ?? [];
-                    var checkpoint = topics.FindCheckpoint(view.Name);
-                    Assert.Equal(view.Checkpoint, checkpoint?.Offset ?? 0);
-                    return Line(
-                        view.Name,
-                        view.Id,
-                        view.First,
-                        view.Last,
-                        view.Bytes,
-                        view.Limits,
-                        view.Readers,
-                        messages.Select(each => new Message(each.Offset, each.TimeMs, 0, each.Type, each.Data.ToArray())
-                        {
-                            IsSkipped = each.Skipped,
-                        }),
-                        new Checkpoint(
+                    var messages = topics
+                        .Read(description.Name, new TopicCursor(description.Id, description.FirstOffset))
+                        ?.Messages
+                        ?? [];
+                    var checkpoint = topics.FindCheckpoint(description.Name);
+                    Assert.Equal(description.CheckpointOffset, checkpoint?.Offset ?? 0);
+                    return FormatTopic(
+                        description.Name,
+                        description.Id,
+                        description.FirstOffset,
+                        description.LastOffset,
+                        description.Bytes,
+                        description.Retention,
+                        description.Consumers,
+                        messages.Select(message => new ModelMessage(
+                            message.Offset,
+                            message.TimeMs,
                             0,
-                            view.Checkpoint,
+                            message.ContentType,
+                            message.Data.ToArray()
+                        )
+                        {
+                            IsSkipped = message.IsSkipped,
+                        }),
+                        new ModelCheckpoint(
+                            0,
+                            description.CheckpointOffset,
                             [.. (checkpoint?.Parts ?? []).Select(part => part.ToArray())]
                         )
                     );
                 })
         );
 
-    public void Forget(long timeMs)
+    public void RemoveExpired(long timeMs)
     {
         foreach (var topic in _topics.Values)
         {
-            foreach (var (key, _) in topic.Keys.Where(known => known.Value.Answer.KeyExpiresMs <= timeMs).ToList())
+            foreach (
+                var (key, _) in topic.Keys.Where(stored => stored.Value.Response.KeyExpiresAtMs <= timeMs).ToList()
+            )
             {
                 topic.Keys.Remove(key);
             }
         }
 
-        for (var left = limits.MessagesSweptPerCommand; left > 0; left--)
+        for (var remaining = limits.MaxMessagesExpiredPerCommand; remaining > 0; remaining--)
         {
             _topics
-                .Values.Where(topic => topic.FirstMayGo && topic.IsTooOld(topic.Messages[0], timeMs))
-                .MinBy(topic => topic.Messages[0].TimeMs + topic.Limits.MaxAgeMs)
+                .Values.Where(topic => topic.CanTrimFirst && topic.IsExpired(topic.Messages[0], timeMs))
+                .MinBy(topic => topic.Messages[0].TimeMs + topic.Retention.MaxAgeMs)
                 ?.Messages.RemoveAt(0);
         }
     }
 
-    public CommandResult Execute(Command command, long clockMs, Moment now, bool areKeysFull)
+    public CommandResult Execute(Command command, long wallClockMs, CommandContext context, bool isKeyTableFull)
     {
         switch (command)
         {
             case PublishCommand publish:
-                return Publish(publish, clockMs, now, areKeysFull);
+                return Publish(publish, wallClockMs, context, isKeyTableFull);
             case SetQuotasCommand set:
-                _quota = set.Quotas.TopicBytes;
-                return CommandResult.Of(CommandStatus.Ok);
+                _quotaBytes = set.Quotas.TopicBytes;
+                return CommandResult.FromStatus(CommandStatus.Ok);
             case SetTopicCommand set:
-                return Set(set, clockMs, now);
+                return SetTopic(set, wallClockMs, context);
             case RemoveTopicCommand remove:
-                return CommandResult.Of(_topics.Remove(remove.Topic) ? CommandStatus.Ok : CommandStatus.NotFound);
-            case MoveReaderCommand move:
-                return On(move.Topic, topic => Move(topic, move));
+                return CommandResult.FromStatus(
+                    _topics.Remove(remove.Topic) ? CommandStatus.Ok : CommandStatus.NotFound
+                );
+            case SetConsumerOffsetCommand setOffset:
+                return ExecuteOnTopic(setOffset.Topic, topic => SetConsumerOffset(topic, setOffset));
             case SkipMessageCommand skip:
-                return On(skip.Topic, topic => topic.Skip(skip.Offset));
+                return ExecuteOnTopic(skip.Topic, topic => topic.Skip(skip.Offset));
             case CheckpointPartCommand part:
-                return On(part.Topic, topic => Add(topic, part, _quota));
+                return ExecuteOnTopic(part.Topic, topic => AddCheckpointPart(topic, part, _quotaBytes));
             default:
                 var seal = (SealCheckpointCommand)command;
-                return On(seal.Topic, topic => topic.Seal(seal, now.TimeMs));
+                return ExecuteOnTopic(seal.Topic, topic => topic.Seal(seal, context.TimeMs));
         }
     }
 
-    private static string Line(
+    private static string FormatTopic(
         string name,
         ulong id,
-        long first,
-        long last,
+        long firstOffset,
+        long lastOffset,
         long bytes,
-        TopicLimits limits,
-        IReadOnlyDictionary<string, long> readers,
-        IEnumerable<Message> messages,
-        Checkpoint checkpoint
+        TopicRetention retention,
+        IReadOnlyDictionary<string, long> consumers,
+        IEnumerable<ModelMessage> messages,
+        ModelCheckpoint checkpoint
     ) =>
         string.Create(
             CultureInfo.InvariantCulture,
-            $"{name} {id} {first}..{last} {bytes} B {limits} readers {string.Join(' ', readers)} "
+            $"{name} {id} {firstOffset}..{lastOffset} {bytes} B {retention} readers {string.Join(' ', consumers)} "
         )
         + string.Join(
             ' ',
-            messages.Select(each =>
-                $"{each.Offset}@{each.ClockMs}:{each.Type}:{Convert.ToHexString(each.Data)}{(each.IsSkipped ? "!" : "")}"
+            messages.Select(message =>
+                $"{message.Offset}@{message.WallClockMs}:{message.ContentType}:{Convert.ToHexString(message.Data)}{(message.IsSkipped ? "!" : "")}"
             )
         )
         + $" checkpoint {checkpoint.Offset} {string.Join('+', checkpoint.Parts.Select(Convert.ToHexString))}\n";
 
-    private static int VarLength(long value) => value < 0x80 ? 1 : 1 + VarLength(value >> 7);
+    private static int GetVarIntLength(long value) => value < 0x80 ? 1 : 1 + GetVarIntLength(value >> 7);
 
-    private CommandResult On(string name, Func<Topic, CommandStatus> execute) =>
-        CommandResult.Of(_topics.TryGetValue(name, out var topic) ? execute(topic) : CommandStatus.NotFound);
+    private CommandResult ExecuteOnTopic(string name, Func<ModelTopic, CommandStatus> execute) =>
+        CommandResult.FromStatus(_topics.TryGetValue(name, out var topic) ? execute(topic) : CommandStatus.NotFound);
 
-    private CommandResult Publish(PublishCommand publish, long clockMs, Moment now, bool areKeysFull)
+    private CommandResult Publish(PublishCommand publish, long wallClockMs, CommandContext context, bool isKeyTableFull)
     {
         _topics.TryGetValue(publish.Topic, out var topic);
-        if (publish.Key is not null && topic is not null && topic.Keys.TryGetValue(publish.Key, out var known))
+        if (
+            publish.IdempotencyKey is not null
+            && topic is not null
+            && topic.Keys.TryGetValue(publish.IdempotencyKey, out var stored)
+        )
         {
-            return known.Request.IsSameAs(publish)
-                ? known.Answer with
+            return stored.Request.IsSameAs(publish)
+                ? stored.Response with
                 {
-                    KeyRepeated = true,
+                    IsReplayedByKey = true,
                 }
-                : new CommandResult { Status = CommandStatus.KeyReused, KeyExpiresMs = known.Answer.KeyExpiresMs };
+                : new CommandResult
+                {
+                    Status = CommandStatus.IdempotencyKeyReused,
+                    KeyExpiresAtMs = stored.Response.KeyExpiresAtMs,
+                };
         }
 
         if (topic is null && !publish.CreateIfMissing)
         {
-            return CommandResult.Of(CommandStatus.NotFound);
+            return CommandResult.FromStatus(CommandStatus.NotFound);
         }
 
-        if (publish.Key is not null && areKeysFull)
+        if (publish.IdempotencyKey is not null && isKeyTableFull)
         {
-            return CommandResult.Of(CommandStatus.KeysFull);
+            return CommandResult.FromStatus(CommandStatus.KeyQuotaExceeded);
         }
 
         if (topic is null && _topics.Count >= limits.MaxTopics)
         {
-            return CommandResult.Of(CommandStatus.TopicsFull);
+            return CommandResult.FromStatus(CommandStatus.TopicQuotaExceeded);
         }
 
         var bytesBefore = Bytes;
-        if (!HasRoom(topic, publish, _quota, now.TimeMs))
+        if (!TryReserveQuota(topic, publish, _quotaBytes, context.TimeMs))
         {
-            return CommandResult.Of(CommandStatus.MessagesFull);
+            return CommandResult.FromStatus(CommandStatus.MessageQuotaExceeded);
         }
 
-        topic ??= _topics[publish.Topic] = new Topic { Id = TopicIds.Of(now.Position, clockMs) };
-        var answer = new CommandResult
+        topic ??= _topics[publish.Topic] = new ModelTopic { Id = TopicIds.Create(context.Position, wallClockMs) };
+        var response = new CommandResult
         {
             Status = CommandStatus.Ok,
-            First = topic.Last + 1,
-            Last = topic.Last + publish.Messages.Count,
+            FirstValue = topic.LastOffset + 1,
+            LastValue = topic.LastOffset + publish.Messages.Count,
             Step = 1,
-            KeyExpiresMs = publish.Key is null ? 0 : now.TimeMs + (7 * Driver.Day),
+            KeyExpiresAtMs = publish.IdempotencyKey is null ? 0 : context.TimeMs + (7 * StateDriver.DayMs),
         };
         topic.Messages.AddRange(
-            publish.Messages.Select(message => new Message(
-                ++topic.Last,
-                clockMs,
-                now.TimeMs,
-                message.Type,
+            publish.Messages.Select(message => new ModelMessage(
+                ++topic.LastOffset,
+                wallClockMs,
+                context.TimeMs,
+                message.ContentType,
                 message.Data.ToArray()
             ))
         );
-        topic.Trim(now.TimeMs);
-        Assert.True(Bytes <= Math.Max(_quota, bytesBefore), "Messages grew beyond the quota.");
-        if (publish.Key is not null)
+        topic.Trim(context.TimeMs);
+        Assert.True(Bytes <= Math.Max(_quotaBytes, bytesBefore), "Messages grew beyond the quota.");
+        if (publish.IdempotencyKey is not null)
         {
-            topic.Keys[publish.Key] = (publish, answer);
+            topic.Keys[publish.IdempotencyKey] = (publish, response);
         }
 
-        return answer;
+        return response;
     }
 
     /// <summary>The longest that the messages can be must fit, without what the limits let go for them.</summary>
-    private bool HasRoom(Topic? topic, PublishCommand publish, long room, long timeMs)
+    private bool TryReserveQuota(ModelTopic? topic, PublishCommand publish, long quotaBytes, long timeMs)
     {
-        var bytes = publish.Messages.Sum(message => message.Type.Length + message.Data.Length + 2);
-        var going = topic?.Excess(publish.Messages.Count, bytes, timeMs) ?? 0;
+        var bytes = publish.Messages.Sum(message => message.ContentType.Length + message.Data.Length + 2);
+        var trimCount = topic?.CountMessagesToTrim(publish.Messages.Count, bytes, timeMs) ?? 0;
         if (topic?.Checkpoints.Count > 0)
         {
-            topic.Messages.RemoveRange(0, going);
-            going = 0;
+            topic.Messages.RemoveRange(0, trimCount);
+            trimCount = 0;
         }
 
-        return HasRoom(
+        return TryReserveQuota(
             topic,
-            bytes + (32 * publish.Messages.Count) - (topic?.Messages.Take(going).Sum(each => each.Bytes) ?? 0),
-            room
+            bytes
+                + (32 * publish.Messages.Count)
+                - (topic?.Messages.Take(trimCount).Sum(message => message.Bytes) ?? 0),
+            quotaBytes
         );
     }
 
-    private bool HasRoom(Topic? topic, long bytes, long room)
+    private bool TryReserveQuota(ModelTopic? topic, long bytes, long quotaBytes)
     {
-        foreach (var each in _topics.Values.OrderBy(each => each != topic))
+        foreach (var candidate in _topics.Values.OrderBy(candidate => candidate != topic))
         {
-            while (bytes > 0 && Bytes + bytes > room && each.FirstMayGo && each.Checkpoints.Count > 0)
+            while (bytes > 0 && Bytes + bytes > quotaBytes && candidate.CanTrimFirst && candidate.Checkpoints.Count > 0)
             {
-                each.Messages.RemoveAt(0);
+                candidate.Messages.RemoveAt(0);
             }
         }
 
-        return bytes <= 0 || Bytes + bytes <= room;
+        return bytes <= 0 || Bytes + bytes <= quotaBytes;
     }
 
-    private CommandResult Set(SetTopicCommand set, long clockMs, Moment now)
+    private CommandResult SetTopic(SetTopicCommand set, long wallClockMs, CommandContext context)
     {
         if (!_topics.TryGetValue(set.Topic, out var topic))
         {
-            if (set.Change || _topics.Count >= limits.MaxTopics)
+            if (set.IsUpdate || _topics.Count >= limits.MaxTopics)
             {
-                return CommandResult.Of(set.Change ? CommandStatus.NotFound : CommandStatus.TopicsFull);
+                return CommandResult.FromStatus(
+                    set.IsUpdate ? CommandStatus.NotFound : CommandStatus.TopicQuotaExceeded
+                );
             }
 
-            _topics[set.Topic] = new Topic { Id = TopicIds.Of(now.Position, clockMs), Limits = set.Limits };
-            return CommandResult.Of(CommandStatus.Ok);
+            _topics[set.Topic] = new ModelTopic
+            {
+                Id = TopicIds.Create(context.Position, wallClockMs),
+                Retention = set.Retention,
+            };
+            return CommandResult.FromStatus(CommandStatus.Ok);
         }
 
-        if (set.Change)
+        if (set.IsUpdate)
         {
-            topic.Limits = set.Limits;
-            topic.Trim(now.TimeMs);
+            topic.Retention = set.Retention;
+            topic.Trim(context.TimeMs);
         }
 
         return new CommandResult
         {
-            Status = topic.Limits == set.Limits ? CommandStatus.Ok : CommandStatus.Differs,
-            Existed = true,
+            Status = topic.Retention == set.Retention ? CommandStatus.Ok : CommandStatus.ConfigurationMismatch,
+            AlreadyExisted = true,
         };
     }
 
-    private CommandStatus Move(Topic topic, MoveReaderCommand move)
+    private CommandStatus SetConsumerOffset(ModelTopic topic, SetConsumerOffsetCommand setOffset)
     {
-        if (move.Next > topic.Last + 1)
+        if (setOffset.NextOffset > topic.LastOffset + 1)
         {
-            return CommandStatus.NoMessage;
+            return CommandStatus.MessageNotFound;
         }
 
-        var before = topic.Readers.GetValueOrDefault(move.Reader);
-        if (move.Next == 0)
+        var currentOffset = topic.Consumers.GetValueOrDefault(setOffset.Consumer);
+        if (setOffset.NextOffset == 0)
         {
-            return topic.Readers.Remove(move.Reader) ? CommandStatus.Ok : CommandStatus.NoMessage;
+            return topic.Consumers.Remove(setOffset.Consumer) ? CommandStatus.Ok : CommandStatus.MessageNotFound;
         }
 
-        if (before == 0 && _topics.Values.Sum(each => each.Readers.Count) >= limits.MaxTopics)
+        if (currentOffset == 0 && _topics.Values.Sum(other => other.Consumers.Count) >= limits.MaxTopics)
         {
-            return CommandStatus.ConsumersFull;
+            return CommandStatus.ConsumerQuotaExceeded;
         }
 
-        topic.Readers[move.Reader] = move.Back ? move.Next : Math.Max(before, move.Next);
+        topic.Consumers[setOffset.Consumer] = setOffset.AllowRewind
+            ? setOffset.NextOffset
+            : Math.Max(currentOffset, setOffset.NextOffset);
         return CommandStatus.Ok;
     }
 
-    private CommandStatus Add(Topic topic, CheckpointPartCommand part, long room)
+    private CommandStatus AddCheckpointPart(ModelTopic topic, CheckpointPartCommand part, long quotaBytes)
     {
-        var begins = part.Part == 0;
-        if (!begins && (topic.Upload?.Id != part.Upload || topic.Upload.Parts.Count != part.Part))
+        var isFirstPart = part.PartIndex == 0;
+        if (
+            !isFirstPart
+            && (topic.PendingUpload?.Id != part.UploadId || topic.PendingUpload.Parts.Count != part.PartIndex)
+        )
         {
-            return CommandStatus.CheckpointLost;
+            return CommandStatus.CheckpointIncomplete;
         }
 
-        var bytes = part.Data.Length + 21 - (begins ? topic.Upload?.Bytes ?? 0 : 0);
-        if (!HasRoom(topic, bytes, room) && !HasRoom(topic, bytes, room + (room / 4)))
+        var bytes = part.Data.Length + 21 - (isFirstPart ? topic.PendingUpload?.Bytes ?? 0 : 0);
+        if (!TryReserveQuota(topic, bytes, quotaBytes) && !TryReserveQuota(topic, bytes, quotaBytes + (quotaBytes / 4)))
         {
-            return CommandStatus.MessagesFull;
+            return CommandStatus.MessageQuotaExceeded;
         }
 
-        topic.Upload = begins ? new Checkpoint(part.Upload, 0, []) : topic.Upload;
-        topic.Upload!.Parts.Add(part.Data.ToArray());
+        topic.PendingUpload = isFirstPart ? new ModelCheckpoint(part.UploadId, 0, []) : topic.PendingUpload;
+        topic.PendingUpload!.Parts.Add(part.Data.ToArray());
         return CommandStatus.Ok;
     }
 
-    private sealed class Topic
+    private sealed class ModelTopic
     {
         public required ulong Id { get; init; }
 
-        public TopicLimits Limits { get; set; }
+        public TopicRetention Retention { get; set; }
 
-        public long Last { get; set; }
+        public long LastOffset { get; set; }
 
-        public List<Message> Messages { get; } = [];
+        public List<ModelMessage> Messages { get; } = [];
 
-        public SortedDictionary<string, long> Readers { get; } = new(StringComparer.Ordinal);
+        public SortedDictionary<string, long> Consumers { get; } = new(StringComparer.Ordinal);
 
-        public List<Checkpoint> Checkpoints { get; } = [];
+        public List<ModelCheckpoint> Checkpoints { get; } = [];
 
-        public Checkpoint? Upload { get; set; }
+        public ModelCheckpoint? PendingUpload { get; set; }
 
-        public Dictionary<string, (PublishCommand Request, CommandResult Answer)> Keys { get; } = [];
+        public Dictionary<string, (PublishCommand Request, CommandResult Response)> Keys { get; } = [];
 
-        public long First => Messages.Count > 0 ? Messages[0].Offset : Last + 1;
+        public long FirstOffset => Messages.Count > 0 ? Messages[0].Offset : LastOffset + 1;
 
         public long Bytes =>
-            Messages.Sum(each => each.Bytes) + Checkpoints.Sum(each => each.Bytes) + (Upload?.Bytes ?? 0);
+            Messages.Sum(item => item.Bytes) + Checkpoints.Sum(item => item.Bytes) + (PendingUpload?.Bytes ?? 0);
 
-        public bool FirstMayGo => Messages.Count > 0 && MayGo(Messages[0]);
+        public bool CanTrimFirst => Messages.Count > 0 && CanTrim(Messages[0]);
 
-        public bool IsTooOld(Message message, long timeMs) =>
-            Limits.MaxAgeMs > 0 && message.TimeMs + Limits.MaxAgeMs <= timeMs;
+        public bool IsExpired(ModelMessage message, long timeMs) =>
+            Retention.MaxAgeMs > 0 && message.TimeMs + Retention.MaxAgeMs <= timeMs;
 
-        public void Trim(long timeMs) => Messages.RemoveRange(0, Excess(0, 0, timeMs));
+        public void Trim(long timeMs) => Messages.RemoveRange(0, CountMessagesToTrim(0, 0, timeMs));
 
         /// <summary>How many go when so much is added.</summary>
-        public int Excess(int added, long addedBytes, long timeMs)
+        public int CountMessagesToTrim(int addedCount, long addedBytes, long timeMs)
         {
-            var going = 0;
+            var trimCount = 0;
             while (
-                going < Messages.Count
-                && MayGo(Messages[going])
-                && (IsTooMuch(going, added, addedBytes) || IsTooOld(Messages[going], timeMs))
+                trimCount < Messages.Count
+                && CanTrim(Messages[trimCount])
+                && (ExceedsRetention(trimCount, addedCount, addedBytes) || IsExpired(Messages[trimCount], timeMs))
             )
             {
-                going++;
+                trimCount++;
             }
 
-            return going;
+            return trimCount;
         }
 
         public CommandStatus Skip(long offset)
         {
-            if (Messages.Find(each => each.Offset == offset) is not { } message)
+            if (Messages.Find(candidate => candidate.Offset == offset) is not { } message)
             {
-                return CommandStatus.NoMessage;
+                return CommandStatus.MessageNotFound;
             }
 
             if (Checkpoints.Count > 0 && offset <= Checkpoints[^1].Offset && !message.IsSkipped)
             {
-                return CommandStatus.CheckpointOld;
+                return CommandStatus.CheckpointOutdated;
             }
 
             message.IsSkipped = true;
@@ -361,71 +395,82 @@ internal sealed class TopicModel(StateLimits limits)
 
         public CommandStatus Seal(SealCheckpointCommand seal, long timeMs)
         {
-            if (Upload is null || Upload.Id != seal.Upload || Upload.Parts.Count != seal.Parts)
+            if (
+                PendingUpload is null
+                || PendingUpload.Id != seal.UploadId
+                || PendingUpload.Parts.Count != seal.PartCount
+            )
             {
-                return CommandStatus.CheckpointLost;
+                return CommandStatus.CheckpointIncomplete;
             }
 
-            if (seal.Offset > Last)
+            if (seal.Offset > LastOffset)
             {
-                return CommandStatus.NoMessage;
+                return CommandStatus.MessageNotFound;
             }
 
             if (Checkpoints.Count > 0 && seal.Offset <= Checkpoints[^1].Offset)
             {
-                Upload = null;
-                return seal.Offset == Checkpoints[^1].Offset ? CommandStatus.Ok : CommandStatus.CheckpointOld;
+                PendingUpload = null;
+                return seal.Offset == Checkpoints[^1].Offset ? CommandStatus.Ok : CommandStatus.CheckpointOutdated;
             }
 
-            if (seal.Offset + 1 < First)
+            if (seal.Offset + 1 < FirstOffset)
             {
-                return CommandStatus.NoMessage;
+                return CommandStatus.MessageNotFound;
             }
 
-            Checkpoints.Add(Upload with { Offset = seal.Offset });
-            Upload = null;
+            Checkpoints.Add(PendingUpload with { Offset = seal.Offset });
+            PendingUpload = null;
             Checkpoints.RemoveRange(0, Math.Max(0, Checkpoints.Count - 2));
             Trim(timeMs);
             return CommandStatus.Ok;
         }
 
-        private bool MayGo(Message message) =>
-            Checkpoints.Count == 0 ? !Limits.OnlyCovered : message.Offset <= Checkpoints[0].Offset;
+        private bool CanTrim(ModelMessage message) =>
+            Checkpoints.Count == 0 ? !Retention.RequireCheckpoint : message.Offset <= Checkpoints[0].Offset;
 
-        private bool IsTooMuch(int going, int added, long addedBytes)
+        private bool ExceedsRetention(int trimCount, int addedCount, long addedBytes)
         {
-            var left = Messages.Count - going + added;
-            return left > 1
+            var remaining = Messages.Count - trimCount + addedCount;
+            return remaining > 1
                 && (
-                    (Limits.MaxMessages > 0 && left > Limits.MaxMessages)
+                    (Retention.MaxMessages > 0 && remaining > Retention.MaxMessages)
                     || (
-                        Limits.MaxBytes > 0
-                        && Messages.Skip(going).Sum(each => each.Bytes) + addedBytes > Limits.MaxBytes
+                        Retention.MaxBytes > 0
+                        && Messages.Skip(trimCount).Sum(message => message.Bytes) + addedBytes > Retention.MaxBytes
                     )
                 );
         }
     }
 
-    private sealed record Message(long Offset, long ClockMs, long TimeMs, string Type, byte[] Data)
+    private sealed record ModelMessage(long Offset, long WallClockMs, long TimeMs, string ContentType, byte[] Data)
     {
         public bool IsSkipped { get; set; }
 
         public long Bytes { get; } =
-            1 + VarLength(Offset) + VarLength(ClockMs) + VarLength(TimeMs) + 2 + Type.Length + Data.Length;
+            1
+            + GetVarIntLength(Offset)
+            + GetVarIntLength(WallClockMs)
+            + GetVarIntLength(TimeMs)
+            + 2
+            + ContentType.Length
+            + Data.Length;
     }
 
-    private sealed record Checkpoint(ulong Id, long Offset, List<byte[]> Parts)
+    private sealed record ModelCheckpoint(ulong Id, long Offset, List<byte[]> Parts)
     {
         public long Bytes => Parts.Sum(part => part.Length + 21);
     }
 }
 
-internal static class Requests
+internal static class CommandExtensions
 {
     /// <summary>Whether two commands ask for the same. Their records cannot tell, since some hold lists.</summary>
-    public static bool IsSameAs(this Command one, Command other) => Body(one).AsSpan().SequenceEqual(Body(other));
+    public static bool IsSameAs(this Command command, Command other) =>
+        EncodeBody(command).AsSpan().SequenceEqual(EncodeBody(other));
 
-    private static byte[] Body(Command command)
+    private static byte[] EncodeBody(Command command)
     {
         var writer = new ByteWriter();
         command.WriteTo(writer);

@@ -7,17 +7,17 @@ public sealed class TopicTests
     private readonly TopicDriver _topics = new();
 
     [Fact]
-    public void Offsets_are_1_2_3_in_each_topic_and_a_batch_gets_them_in_a_row()
+    public void Offsets_are_consecutive_per_topic_and_within_a_batch()
     {
-        Assert.Equal((1, 1), Offsets(_topics.Publish("x")));
-        Assert.Equal((2, 4), Offsets(_topics.Publish("a", "b", "c")));
-        Assert.Equal((1, 1), Offsets(_topics.PublishTo("other", key: null, "y")));
-        Assert.Equal((5, 5), Offsets(_topics.Publish("z")));
-        Assert.Equal("1x 2a 3b 4c 5z", _topics.Messages());
+        Assert.Equal((1, 1), GetOffsetRange(_topics.Publish("x")));
+        Assert.Equal((2, 4), GetOffsetRange(_topics.Publish("a", "b", "c")));
+        Assert.Equal((1, 1), GetOffsetRange(_topics.PublishTo("other", key: null, "y")));
+        Assert.Equal((5, 5), GetOffsetRange(_topics.Publish("z")));
+        Assert.Equal("1x 2a 3b 4c 5z", _topics.FormatMessages());
     }
 
     [Fact]
-    public void A_message_has_its_type_and_the_clock_of_the_member_that_took_it()
+    public void Message_keeps_its_content_type_and_receive_time()
     {
         _topics.Apply(
             new PublishCommand(
@@ -28,55 +28,55 @@ public sealed class TopicTests
         var messages = _topics.Read(1)!.Messages;
         Assert.Equal(
             [(1, 1000, "application/json", 2), (2, 1000, "", 0)],
-            messages.Select(each => (each.Offset, each.TimeMs, each.Type, each.Data.Length))
+            messages.Select(message => (message.Offset, message.TimeMs, message.ContentType, message.Data.Length))
         );
     }
 
     [Fact]
-    public void A_clock_that_is_wrong_by_any_amount_stops_nothing()
+    public void Out_of_range_wall_clock_is_clamped()
     {
-        _topics.Driver.ClockMs = long.MinValue;
+        _topics.Driver.WallClockMs = long.MinValue;
         _topics.Publish("a");
-        _topics.Driver.ClockMs = long.MaxValue;
+        _topics.Driver.WallClockMs = long.MaxValue;
         _topics.Publish("b");
-        Assert.Equal([0, CommandCodec.MaxTimeMs], _topics.Read(1)!.Messages.Select(each => each.TimeMs));
+        Assert.Equal([0, CommandCodec.MaxTimeMs], _topics.Read(1)!.Messages.Select(message => message.TimeMs));
     }
 
     [Fact]
-    public void Topics_come_with_the_second_feature_level_which_never_falls()
+    public void Topics_require_feature_level_2()
     {
-        var driver = new Driver();
+        var driver = new StateDriver();
         var publish = new PublishCommand("t", [new MessageContent(default)]);
-        Assert.Equal(CommandStatus.LevelTooLow, driver.Apply(publish).Status);
-        Assert.Equal((0, FeatureLevel.First), (driver.State.Topics.Count, driver.State.Level.Now));
+        Assert.Equal(CommandStatus.FeatureLevelTooLow, driver.Apply(publish).Status);
+        Assert.Equal((0, FeatureLevel.Initial), (driver.State.Topics.Count, driver.State.Level.Current));
 
-        driver.Apply(new RaiseLevelCommand(FeatureLevel.Topics));
-        driver.Apply(new RaiseLevelCommand(FeatureLevel.Topics));
+        driver.Apply(new RaiseFeatureLevelCommand(FeatureLevel.Topics));
+        driver.Apply(new RaiseFeatureLevelCommand(FeatureLevel.Topics));
         Assert.Equal(CommandStatus.Ok, driver.Apply(publish).Status);
-        Assert.Equal(FeatureLevel.Topics, Images.Restore(driver.State.Image()).Level.Now);
+        Assert.Equal(FeatureLevel.Topics, SnapshotHelpers.Load(driver.State.ToSnapshotBytes()).Level.Current);
     }
 
     [Fact]
-    public void A_session_asks_for_a_refused_publication_again_under_the_same_number_once_the_level_or_the_room_is_there()
+    public void Publish_rejected_for_level_or_quota_can_be_retried_with_the_same_number()
     {
-        var driver = new Driver();
+        var driver = new StateDriver();
         driver.SetTopicQuota(0);
-        var request = new SessionPlace(driver.OpenSession(), 1, 1);
+        var request = new SessionRequestId(driver.OpenSession(), 1, 1);
         var publish = new PublishCommand("t", [new MessageContent(default)]);
-        Assert.Equal(CommandStatus.LevelTooLow, driver.Apply(publish, request).Status);
-        driver.Apply(new RaiseLevelCommand(FeatureLevel.Topics));
-        Assert.Equal(CommandStatus.MessagesFull, driver.Apply(publish, request).Status);
+        Assert.Equal(CommandStatus.FeatureLevelTooLow, driver.Apply(publish, request).Status);
+        driver.Apply(new RaiseFeatureLevelCommand(FeatureLevel.Topics));
+        Assert.Equal(CommandStatus.MessageQuotaExceeded, driver.Apply(publish, request).Status);
         driver.SetTopicQuota(1000);
         Assert.Equal(
             (CommandStatus.Ok, false),
             (driver.Apply(publish, request).Status, driver.State.Topics.Count == 0)
         );
-        Assert.True(driver.Apply(publish, request).Repeated);
-        Assert.Equal(1, driver.State.Topics.Find("t")!.Last);
+        Assert.True(driver.Apply(publish, request).IsReplayed);
+        Assert.Equal(1, driver.State.Topics.Find("t")!.LastOffset);
     }
 
     [Fact]
-    public void A_topic_that_is_missing_is_created_only_if_the_publication_says_so()
+    public void Missing_topic_is_created_only_on_request()
     {
         Assert.Equal(
             CommandStatus.NotFound,
@@ -86,211 +86,239 @@ public sealed class TopicTests
         _topics.Publish("x");
         Assert.Equal(
             2,
-            _topics.Apply(new PublishCommand("t", [new MessageContent(default)], CreateIfMissing: false)).First
+            _topics.Apply(new PublishCommand("t", [new MessageContent(default)], CreateIfMissing: false)).FirstValue
         );
     }
 
     [Fact]
-    public void The_same_publication_under_the_same_key_gets_the_same_offsets_for_7_days()
+    public void Retry_with_the_same_key_returns_the_same_offsets_for_7_days()
     {
         var first = _topics.PublishTo("t", "k", "a", "b");
         _topics.Publish("c");
-        Assert.Equal(first with { KeyRepeated = true }, _topics.PublishTo("t", "k", "a", "b"));
-        Assert.Equal("1a 2b 3c", _topics.Messages());
+        Assert.Equal(first with { IsReplayedByKey = true }, _topics.PublishTo("t", "k", "a", "b"));
+        Assert.Equal("1a 2b 3c", _topics.FormatMessages());
 
-        _topics.Driver.TimeMs = first.KeyExpiresMs - 1;
-        Assert.True(_topics.PublishTo("t", "k", "a", "b").Repeated);
-        _topics.Driver.TimeMs = first.KeyExpiresMs;
-        Assert.Equal((4, 5), Offsets(_topics.PublishTo("t", "k", "a", "b")));
+        _topics.Driver.TimeMs = first.KeyExpiresAtMs - 1;
+        Assert.True(_topics.PublishTo("t", "k", "a", "b").IsReplayed);
+        _topics.Driver.TimeMs = first.KeyExpiresAtMs;
+        Assert.Equal((4, 5), GetOffsetRange(_topics.PublishTo("t", "k", "a", "b")));
     }
 
     [Fact]
-    public void Another_publication_under_the_same_key_is_refused_and_the_keys_of_a_sequence_are_others()
+    public void Key_is_scoped_to_its_topic_and_rejects_a_different_publish()
     {
         var first = _topics.PublishTo("t", "k", "a");
         Assert.Equal(
-            (CommandStatus.KeyReused, first.KeyExpiresMs),
-            (_topics.PublishTo("t", "k", "b").Status, _topics.PublishTo("t", "k", "a", "a").KeyExpiresMs)
+            (CommandStatus.IdempotencyKeyReused, first.KeyExpiresAtMs),
+            (_topics.PublishTo("t", "k", "b").Status, _topics.PublishTo("t", "k", "a", "a").KeyExpiresAtMs)
         );
-        Assert.False(_topics.PublishTo("u", "k", "a").Repeated);
-        Assert.False(_topics.Driver.Next("t", key: "k").Repeated);
-        Assert.Equal("1a", _topics.Messages());
+        Assert.False(_topics.PublishTo("u", "k", "a").IsReplayed);
+        Assert.False(_topics.Driver.NextIds("t", key: "k").IsReplayed);
+        Assert.Equal("1a", _topics.FormatMessages());
     }
 
     [Fact]
-    public void What_a_key_got_is_found_in_a_state_that_came_as_a_snapshot()
+    public void Result_of_a_key_is_found_in_a_snapshot()
     {
         var publish = new PublishCommand(
             "t",
             [new MessageContent("a"u8.ToArray()), new MessageContent("b"u8.ToArray())],
-            Key: "k"
+            IdempotencyKey: "k"
         );
-        var answer = _topics.Apply(publish);
-        var state = Images.Restore(_topics.State.Image());
+        var result = _topics.Apply(publish);
+        var state = SnapshotHelpers.Load(_topics.State.ToSnapshotBytes());
 
-        Assert.True(state.TryFindAnswer(session: null, publish, Principal.System, out var found));
-        Assert.Equal(answer, found);
-        Assert.False(state.TryFindAnswer(session: null, publish with { Key = "other" }, Principal.System, out _));
+        Assert.True(state.TryFindResult(session: null, publish, Principal.System, out var found));
+        Assert.Equal(result, found);
         Assert.False(
-            state.TryFindAnswer(session: null, publish with { CreateIfMissing = false }, Principal.System, out _)
+            state.TryFindResult(session: null, publish with { IdempotencyKey = "other" }, Principal.System, out _)
         );
-        Assert.False(state.TryFindAnswer(session: null, publish with { Key = null }, Principal.System, out _));
+        Assert.False(
+            state.TryFindResult(session: null, publish with { CreateIfMissing = false }, Principal.System, out _)
+        );
+        Assert.False(
+            state.TryFindResult(session: null, publish with { IdempotencyKey = null }, Principal.System, out _)
+        );
     }
 
     [Fact]
-    public void A_full_table_of_keys_refuses_a_publication_with_a_new_one()
+    public void Full_key_table_rejects_a_publish_with_a_new_key()
     {
-        var topics = new TopicDriver(new StateLimits { MaxKeys = 1 });
+        var topics = new TopicDriver(new StateLimits { MaxIdempotencyKeys = 1 });
         topics.PublishTo("t", "k", "a");
         Assert.Equal(
-            CommandStatus.KeysFull,
-            topics.Refused(new PublishCommand("u", [new MessageContent(default)], Key: "l"))
+            CommandStatus.KeyQuotaExceeded,
+            topics.ApplyExpectingNoChange(new PublishCommand("u", [new MessageContent(default)], IdempotencyKey: "l"))
         );
         Assert.Equal(CommandStatus.Ok, topics.Publish("b").Status);
     }
 
     [Fact]
-    public void A_limit_of_messages_lets_the_oldest_go_when_new_ones_come()
+    public void Count_retention_trims_the_oldest_messages()
     {
-        _topics.Limit(new TopicLimits(MaxMessages: 3));
+        _topics.SetRetention(new TopicRetention(MaxMessages: 3));
         _topics.Publish("a", "b");
         _topics.Publish("c", "d");
-        Assert.Equal("2b 3c 4d", _topics.Messages());
+        Assert.Equal("2b 3c 4d", _topics.FormatMessages());
         _topics.Publish("e", "f", "g", "h", "i");
-        Assert.Equal("7g 8h 9i", _topics.Messages());
+        Assert.Equal("7g 8h 9i", _topics.FormatMessages());
     }
 
     [Fact]
-    public void A_limit_of_bytes_lets_the_oldest_go_and_the_newest_stays_however_long_it_is()
+    public void Size_retention_trims_the_oldest_messages_but_keeps_the_newest()
     {
         _topics.Publish("a");
-        var one = _topics.View.Bytes;
-        _topics.Limit(new TopicLimits(MaxBytes: 2 * one));
+        var messageBytes = _topics.Description.Bytes;
+        _topics.SetRetention(new TopicRetention(MaxBytes: 2 * messageBytes));
         _topics.Publish("b");
-        Assert.Equal("1a 2b", _topics.Messages());
+        Assert.Equal("1a 2b", _topics.FormatMessages());
         _topics.Publish("c");
-        Assert.Equal("2b 3c", _topics.Messages());
+        Assert.Equal("2b 3c", _topics.FormatMessages());
         _topics.Publish(new string('d', 100));
-        Assert.Equal((4, 4), (_topics.View.First, _topics.View.Last));
+        Assert.Equal((4, 4), (_topics.Description.FirstOffset, _topics.Description.LastOffset));
     }
 
     [Fact]
-    public void A_limit_of_age_lets_messages_go_with_whatever_command_comes_when_their_time_is_over()
+    public void Age_retention_trims_expired_messages_on_any_command()
     {
-        _topics.Limit(new TopicLimits(MaxAgeMs: 1000));
+        _topics.SetRetention(new TopicRetention(MaxAgeMs: 1000));
         _topics.Publish("a");
         _topics.Driver.TimeMs += 500;
         _topics.Publish("b");
         _topics.Driver.TimeMs += 499;
-        _topics.Driver.Next();
-        Assert.Equal("1a 2b", _topics.Messages());
+        _topics.Driver.NextIds();
+        Assert.Equal("1a 2b", _topics.FormatMessages());
         _topics.Driver.TimeMs += 1;
-        _topics.Driver.Next();
-        Assert.Equal("2b", _topics.Messages());
+        _topics.Driver.NextIds();
+        Assert.Equal("2b", _topics.FormatMessages());
 
         _topics.Driver.TimeMs += 500;
-        _topics.Driver.Next();
-        Assert.Equal((3, 2, 0), (_topics.View.First, _topics.View.Last, _topics.View.Bytes));
-        Assert.Equal((3, 3), Offsets(_topics.Publish("c")));
+        _topics.Driver.NextIds();
+        Assert.Equal(
+            (3, 2, 0),
+            (_topics.Description.FirstOffset, _topics.Description.LastOffset, _topics.Description.Bytes)
+        );
+        Assert.Equal((3, 3), GetOffsetRange(_topics.Publish("c")));
     }
 
     [Fact]
-    public void Old_messages_go_a_few_per_command_those_whose_time_was_over_first()
+    public void Expired_messages_are_trimmed_incrementally_in_expiry_order()
     {
-        var topics = new TopicDriver(new StateLimits { MessagesSweptPerCommand = 2 });
-        topics.Limit(new TopicLimits(MaxAgeMs: 1000));
-        topics.Apply(new SetTopicCommand("u", new TopicLimits(MaxAgeMs: 500)));
+        var topics = new TopicDriver(new StateLimits { MaxMessagesExpiredPerCommand = 2 });
+        topics.SetRetention(new TopicRetention(MaxAgeMs: 1000));
+        topics.Apply(new SetTopicCommand("u", new TopicRetention(MaxAgeMs: 500)));
         topics.Publish("a", "b", "c");
         topics.PublishTo("u", key: null, "x");
         topics.Driver.TimeMs += 5000;
 
-        topics.Driver.Next();
-        Assert.Equal(("2b 3c", ""), (topics.Messages(), topics.Messages("u")));
-        topics.Driver.Next();
-        Assert.Equal("", topics.Messages());
+        topics.Driver.NextIds();
+        Assert.Equal(("2b 3c", ""), (topics.FormatMessages(), topics.FormatMessages("u")));
+        topics.Driver.NextIds();
+        Assert.Equal("", topics.FormatMessages());
     }
 
     [Fact]
-    public void Other_limits_let_messages_go_at_once_and_the_same_ones_create_nothing()
+    public void Retention_changes_only_by_update_and_trims_immediately()
     {
-        Assert.Equal((CommandStatus.Ok, false), Existed(_topics.Apply(new SetTopicCommand("t", default))));
+        Assert.Equal((CommandStatus.Ok, false), GetOutcome(_topics.Apply(new SetTopicCommand("t", default))));
         _topics.Publish("a", "b", "c");
-        Assert.Equal((CommandStatus.Ok, true), Existed(_topics.Apply(new SetTopicCommand("t", default))));
+        Assert.Equal((CommandStatus.Ok, true), GetOutcome(_topics.Apply(new SetTopicCommand("t", default))));
         Assert.Equal(
-            (CommandStatus.Differs, true),
-            Existed(_topics.Apply(new SetTopicCommand("t", new TopicLimits(2))))
+            (CommandStatus.ConfigurationMismatch, true),
+            GetOutcome(_topics.Apply(new SetTopicCommand("t", new TopicRetention(2))))
         );
-        Assert.Equal("1a 2b 3c", _topics.Messages());
+        Assert.Equal("1a 2b 3c", _topics.FormatMessages());
         Assert.Equal(
             (CommandStatus.Ok, true),
-            Existed(_topics.Apply(new SetTopicCommand("t", new TopicLimits(2), Change: true)))
+            GetOutcome(_topics.Apply(new SetTopicCommand("t", new TopicRetention(2), IsUpdate: true)))
         );
-        Assert.Equal("2b 3c", _topics.Messages());
-        Assert.Equal(CommandStatus.NotFound, _topics.Refused(new SetTopicCommand("u", default, Change: true)));
+        Assert.Equal("2b 3c", _topics.FormatMessages());
+        Assert.Equal(
+            CommandStatus.NotFound,
+            _topics.ApplyExpectingNoChange(new SetTopicCommand("u", default, IsUpdate: true))
+        );
 
-        static (CommandStatus, bool) Existed(CommandResult result) => (result.Status, result.Existed);
+        static (CommandStatus, bool) GetOutcome(CommandResult result) => (result.Status, result.AlreadyExisted);
     }
 
     [Fact]
-    public void There_are_at_most_so_many_topics_and_readers_of_one_and_the_old_ones_go_on()
+    public void Topic_and_consumer_limits_reject_new_ones_but_not_existing_ones()
     {
         var topics = new TopicDriver(new StateLimits { MaxTopics = 1 });
         topics.Publish("a");
-        topics.Apply(new MoveReaderCommand("t", "r", 1));
-        Assert.Equal(CommandStatus.TopicsFull, topics.Refused(new PublishCommand("u", [new MessageContent(default)])));
-        Assert.Equal(CommandStatus.TopicsFull, topics.Refused(new SetTopicCommand("u", default)));
-        Assert.Equal(CommandStatus.ConsumersFull, topics.Refused(new MoveReaderCommand("t", "s", 1)));
-        Assert.Equal(CommandStatus.NoMessage, topics.Refused(new MoveReaderCommand("t", "s", 0)));
+        topics.Apply(new SetConsumerOffsetCommand("t", "r", 1));
+        Assert.Equal(
+            CommandStatus.TopicQuotaExceeded,
+            topics.ApplyExpectingNoChange(new PublishCommand("u", [new MessageContent(default)]))
+        );
+        Assert.Equal(
+            CommandStatus.TopicQuotaExceeded,
+            topics.ApplyExpectingNoChange(new SetTopicCommand("u", default))
+        );
+        Assert.Equal(
+            CommandStatus.ConsumerQuotaExceeded,
+            topics.ApplyExpectingNoChange(new SetConsumerOffsetCommand("t", "s", 1))
+        );
+        Assert.Equal(
+            CommandStatus.MessageNotFound,
+            topics.ApplyExpectingNoChange(new SetConsumerOffsetCommand("t", "s", 0))
+        );
         Assert.Equal(CommandStatus.Ok, topics.Publish("b").Status);
-        Assert.Equal(CommandStatus.Ok, topics.Apply(new MoveReaderCommand("t", "r", 2)).Status);
+        Assert.Equal(CommandStatus.Ok, topics.Apply(new SetConsumerOffsetCommand("t", "r", 2)).Status);
     }
 
     [Fact]
-    public void A_reader_keeps_its_place_under_its_name_and_a_late_confirmation_does_not_take_it_back()
+    public void Consumer_offset_moves_backward_only_with_rewind()
     {
         _topics.Publish("a", "b", "c");
-        Assert.Equal(3, Moved(3));
-        Assert.Equal(3, Moved(2));
-        Assert.Equal(2, Moved(2, back: true));
-        Assert.Equal(4, Moved(4, back: true));
-        Assert.Equal(0, Moved(0));
-        Assert.Equal(CommandStatus.NoMessage, _topics.Refused(new MoveReaderCommand("t", "r", 0)));
-        Assert.Equal(CommandStatus.NotFound, _topics.Refused(new MoveReaderCommand("u", "r", 1)));
+        Assert.Equal(3, SetOffset(3));
+        Assert.Equal(3, SetOffset(2));
+        Assert.Equal(2, SetOffset(2, allowRewind: true));
+        Assert.Equal(4, SetOffset(4, allowRewind: true));
+        Assert.Equal(0, SetOffset(0));
+        Assert.Equal(
+            CommandStatus.MessageNotFound,
+            _topics.ApplyExpectingNoChange(new SetConsumerOffsetCommand("t", "r", 0))
+        );
+        Assert.Equal(CommandStatus.NotFound, _topics.ApplyExpectingNoChange(new SetConsumerOffsetCommand("u", "r", 1)));
 
-        long Moved(long next, bool back = false)
+        long SetOffset(long nextOffset, bool allowRewind = false)
         {
-            Assert.Equal(CommandStatus.Ok, _topics.Apply(new MoveReaderCommand("t", "r", next, back)).Status);
-            return _topics.View.Readers.GetValueOrDefault("r");
+            Assert.Equal(
+                CommandStatus.Ok,
+                _topics.Apply(new SetConsumerOffsetCommand("t", "r", nextOffset, allowRewind)).Status
+            );
+            return _topics.Description.Consumers.GetValueOrDefault("r");
         }
     }
 
     [Fact]
-    public void A_message_that_is_skipped_says_so_until_it_goes()
+    public void Skipped_message_is_flagged_until_it_is_trimmed()
     {
         _topics.Publish("a", "b", "c");
         Assert.Equal(CommandStatus.Ok, _topics.Apply(new SkipMessageCommand("t", 2)).Status);
-        Assert.Equal(CommandStatus.Ok, _topics.Refused(new SkipMessageCommand("t", 2)));
-        Assert.Equal(CommandStatus.NoMessage, _topics.Refused(new SkipMessageCommand("t", 4)));
-        Assert.Equal("1a 2b! 3c", _topics.Messages());
+        Assert.Equal(CommandStatus.Ok, _topics.ApplyExpectingNoChange(new SkipMessageCommand("t", 2)));
+        Assert.Equal(CommandStatus.MessageNotFound, _topics.ApplyExpectingNoChange(new SkipMessageCommand("t", 4)));
+        Assert.Equal("1a 2b! 3c", _topics.FormatMessages());
 
-        _topics.Limit(new TopicLimits(MaxMessages: 1));
-        Assert.Equal(CommandStatus.NoMessage, _topics.Refused(new SkipMessageCommand("t", 2)));
-        _topics.State.Capture().Verify();
+        _topics.SetRetention(new TopicRetention(MaxMessages: 1));
+        Assert.Equal(CommandStatus.MessageNotFound, _topics.ApplyExpectingNoChange(new SkipMessageCommand("t", 2)));
+        _topics.State.CreateSnapshot().Verify();
     }
 
     [Fact]
-    public void A_reader_gets_pages_and_goes_on_where_the_last_one_ended()
+    public void Next_page_continues_where_the_previous_one_ended()
     {
         _topics.Publish("a", "b", "c");
-        var page = _topics.State.Topics.Read("t", new TopicPlace(0, 1), limit: 2)!;
+        var page = _topics.State.Topics.Read("t", new TopicCursor(0, 1), limit: 2)!;
         Assert.Equal(
-            (TopicPageKind.Messages, 2, new TopicPlace(_topics.View.Id, 3)),
-            (page.Kind, page.Messages.Count, page.Next)
+            (TopicPageKind.Messages, 2, new TopicCursor(_topics.Description.Id, 3)),
+            (page.Kind, page.Messages.Count, page.NextCursor)
         );
-        page = _topics.State.Topics.Read("t", page.Next, limit: 2)!;
-        Assert.Equal((3, 4), (Assert.Single(page.Messages).Offset, page.Next.Next));
-        Assert.Null(_topics.State.Topics.Read("t", page.Next));
-        Assert.Equal(TopicPageKind.Unknown, _topics.State.Topics.Read("u", new TopicPlace(0, 1))!.Kind);
+        page = _topics.State.Topics.Read("t", page.NextCursor, limit: 2)!;
+        Assert.Equal((3, 4), (Assert.Single(page.Messages).Offset, page.NextCursor.NextOffset));
+        Assert.Null(_topics.State.Topics.Read("t", page.NextCursor));
+        Assert.Equal(TopicPageKind.TopicNotFound, _topics.State.Topics.Read("u", new TopicCursor(0, 1))!.Kind);
     }
 
     [Fact]
@@ -299,10 +327,19 @@ public sealed class TopicTests
         _topics.Publish("a", "b");
         Assert.Null(_topics.Read(3));
         var page = _topics.Read(4)!;
-        Assert.Equal((TopicPageKind.HistoryGone, CursorError.BeyondEnd, 1), (page.Kind, page.Error, page.Next.Next));
-        Assert.Equal(CommandStatus.NoMessage, _topics.Refused(new MoveReaderCommand("t", "r", 4)));
-        Assert.Equal(CommandStatus.NoMessage, _topics.Refused(new MoveReaderCommand("t", "r", 4, Back: true)));
-        Assert.Equal(CommandStatus.Ok, _topics.Apply(new MoveReaderCommand("t", "r", 3)).Status);
+        Assert.Equal(
+            (TopicPageKind.OffsetOutOfRange, CursorError.BeyondEnd, 1),
+            (page.Kind, page.Error, page.NextCursor.NextOffset)
+        );
+        Assert.Equal(
+            CommandStatus.MessageNotFound,
+            _topics.ApplyExpectingNoChange(new SetConsumerOffsetCommand("t", "r", 4))
+        );
+        Assert.Equal(
+            CommandStatus.MessageNotFound,
+            _topics.ApplyExpectingNoChange(new SetConsumerOffsetCommand("t", "r", 4, AllowRewind: true))
+        );
+        Assert.Equal(CommandStatus.Ok, _topics.Apply(new SetConsumerOffsetCommand("t", "r", 3)).Status);
     }
 
     [Theory]
@@ -311,48 +348,57 @@ public sealed class TopicTests
     public void A_cursor_from_before_a_recreation_or_restore_is_rejected_everywhere(bool restores)
     {
         _topics.Publish("a", "b");
-        var cursor = _topics.State.Topics.Bind("t", new TopicPlace(0, 3));
+        var cursor = _topics.State.Topics.BindCursor("t", new TopicCursor(0, 3));
         if (restores)
         {
-            _topics.State.BeginAnew([1], nowMs: 1_800_000_000_000);
+            _topics.State.ResetForRestore([1], nowMs: 1_800_000_000_000);
         }
         else
         {
             _topics.Apply(new RemoveTopicCommand("t"));
         }
 
-        var driver = new Driver(_topics.State);
+        var driver = new StateDriver(_topics.State);
         driver.Apply(new PublishCommand("t", [new(new byte[1]), new(new byte[1]), new(new byte[1])]));
-        Assert.Equal(CursorError.OtherTopic, driver.State.Topics.Read("t", cursor)!.Error);
-        Assert.Equal(CommandStatus.NotFound, driver.Apply(new MoveReaderCommand("t", "r", 3, Id: cursor.Topic)).Status);
+        Assert.Equal(CursorError.TopicIdMismatch, driver.State.Topics.Read("t", cursor)!.Error);
+        Assert.Equal(
+            CommandStatus.NotFound,
+            driver.Apply(new SetConsumerOffsetCommand("t", "r", 3, TopicId: cursor.TopicId)).Status
+        );
         driver.Apply(new CheckpointPartCommand("t", 9, 0, new byte[5]));
         Assert.Equal(
             CommandStatus.NotFound,
-            driver.Apply(new SealCheckpointCommand("t", 9, 1, 2, cursor.Topic)).Status
+            driver.Apply(new SealCheckpointCommand("t", 9, 1, 2, cursor.TopicId)).Status
         );
     }
 
     [Fact]
-    public void A_page_ends_where_it_gets_long_and_has_one_message_at_least()
+    public void Page_is_limited_in_size_but_has_at_least_one_message()
     {
         _topics.Publish(new string('a', 300_000));
         _topics.Publish(new string('b', 100_000), new string('c', 100_000), new string('d', 100_000), "e");
-        Assert.Equal(2, _topics.Read(1)!.Next.Next);
-        Assert.Equal(5, _topics.Read(2)!.Next.Next);
-        Assert.Equal(6, _topics.Read(5)!.Next.Next);
+        Assert.Equal(2, _topics.Read(1)!.NextCursor.NextOffset);
+        Assert.Equal(5, _topics.Read(2)!.NextCursor.NextOffset);
+        Assert.Equal(6, _topics.Read(5)!.NextCursor.NextOffset);
     }
 
     [Fact]
-    public void Whoever_reads_what_went_is_told_so_and_where_to_go_on()
+    public void Reading_a_trimmed_offset_reports_where_to_resume()
     {
         _topics.Publish("a", "b", "c");
-        _topics.Limit(new TopicLimits(MaxMessages: 2));
+        _topics.SetRetention(new TopicRetention(MaxMessages: 2));
         var page = _topics.Read(1)!;
-        Assert.Equal((TopicPageKind.HistoryGone, 2, 0), (page.Kind, page.Next.Next, page.Checkpoint));
+        Assert.Equal(
+            (TopicPageKind.OffsetOutOfRange, 2, 0),
+            (page.Kind, page.NextCursor.NextOffset, page.CheckpointOffset)
+        );
 
-        _topics.Checkpoint(3);
+        _topics.SaveCheckpoint(3);
         page = _topics.Read(1)!;
-        Assert.Equal((TopicPageKind.HistoryGone, 4, 3), (page.Kind, page.Next.Next, page.Checkpoint));
+        Assert.Equal(
+            (TopicPageKind.OffsetOutOfRange, 4, 3),
+            (page.Kind, page.NextCursor.NextOffset, page.CheckpointOffset)
+        );
     }
 
     [Theory]
@@ -360,111 +406,121 @@ public sealed class TopicTests
     [InlineData(true)]
     public void A_cursor_is_rejected_by_another_cluster_with_the_same_history(bool isDeclared)
     {
-        var cursor = Bootstrap(clockMs: 1_800_000_000_000).Read("t", new TopicPlace(0, 1))!.Next;
-        Assert.InRange(cursor.Topic, 1UL, TopicIds.Max);
-        Assert.Equal(TopicPageKind.HistoryGone, Bootstrap(clockMs: 1_800_000_000_001).Read("t", cursor)!.Kind);
+        var cursor = Bootstrap(wallClockMs: 1_800_000_000_000).Read("t", new TopicCursor(0, 1))!.NextCursor;
+        Assert.InRange(cursor.TopicId, 1UL, TopicIds.Max);
+        Assert.Equal(TopicPageKind.OffsetOutOfRange, Bootstrap(wallClockMs: 1_800_000_000_001).Read("t", cursor)!.Kind);
 
-        TopicTable Bootstrap(long clockMs)
+        TopicTable Bootstrap(long wallClockMs)
         {
-            var driver = new Driver { ClockMs = clockMs };
-            driver.Apply(new RaiseLevelCommand(2));
+            var driver = new StateDriver { WallClockMs = wallClockMs };
+            driver.Apply(new RaiseFeatureLevelCommand(2));
             if (isDeclared)
             {
                 driver.Apply(new SetTopicCommand("t", default));
             }
 
             driver.Apply(new PublishCommand("t", [new MessageContent("a"u8.ToArray())]));
-            return Images.Restore(driver.State.Image()).Topics;
+            return SnapshotHelpers.Load(driver.State.ToSnapshotBytes()).Topics;
         }
     }
 
     [Fact]
-    public void A_topic_that_is_created_again_is_another_one_for_its_readers_its_keys_and_its_offsets()
+    public void Recreated_topic_has_a_new_ID_and_no_old_consumers_keys_or_offsets()
     {
         _topics.PublishTo("t", "k", "a", "b");
-        _topics.Apply(new MoveReaderCommand("t", "r", 2));
+        _topics.Apply(new SetConsumerOffsetCommand("t", "r", 2));
         _topics.Apply(new SkipMessageCommand("t", 1));
-        _topics.Checkpoint(1);
+        _topics.SaveCheckpoint(1);
         _topics.Apply(new CheckpointPartCommand("t", 9, 0, new byte[5]));
-        var place = new TopicPlace(_topics.View.Id, 2);
+        var cursor = new TopicCursor(_topics.Description.Id, 2);
         Assert.Equal(CommandStatus.Ok, _topics.Apply(new RemoveTopicCommand("t")).Status);
-        Assert.Equal((0, 0, 0), (_topics.State.Topics.Count, _topics.State.Topics.Bytes, _topics.State.KeyCount));
-        Assert.Equal(CommandStatus.NotFound, _topics.Refused(new RemoveTopicCommand("t")));
+        Assert.Equal(
+            (0, 0, 0),
+            (_topics.State.Topics.Count, _topics.State.Topics.Bytes, _topics.State.IdempotencyKeyCount)
+        );
+        Assert.Equal(CommandStatus.NotFound, _topics.ApplyExpectingNoChange(new RemoveTopicCommand("t")));
 
-        Assert.Equal((1, 3), Offsets(_topics.PublishTo("t", "k", "x", "y", "z")));
-        var page = _topics.State.Topics.Read("t", place)!;
-        Assert.Equal((TopicPageKind.HistoryGone, new TopicPlace(_topics.View.Id, 1)), (page.Kind, page.Next));
-        Assert.NotEqual(place.Topic, _topics.View.Id);
-        Assert.Empty(_topics.View.Readers);
-        Assert.Equal("1x 2y 3z", _topics.Messages());
+        Assert.Equal((1, 3), GetOffsetRange(_topics.PublishTo("t", "k", "x", "y", "z")));
+        var page = _topics.State.Topics.Read("t", cursor)!;
+        Assert.Equal(
+            (TopicPageKind.OffsetOutOfRange, new TopicCursor(_topics.Description.Id, 1)),
+            (page.Kind, page.NextCursor)
+        );
+        Assert.NotEqual(cursor.TopicId, _topics.Description.Id);
+        Assert.Empty(_topics.Description.Consumers);
+        Assert.Equal("1x 2y 3z", _topics.FormatMessages());
     }
 
     [Fact]
-    public void A_removed_topic_leaves_nothing_behind()
+    public void Removed_topic_leaves_no_state()
     {
-        _topics.Limit(new TopicLimits(MaxAgeMs: 1000));
-        var before = _topics.State.Held();
+        _topics.SetRetention(new TopicRetention(MaxAgeMs: 1000));
+        var hashBefore = _topics.State.ComputeDataHash();
         for (var round = 0; round < 2; round++)
         {
-            _topics.Apply(new SetTopicCommand("u", new TopicLimits(MaxAgeMs: 10)));
+            _topics.Apply(new SetTopicCommand("u", new TopicRetention(MaxAgeMs: 10)));
             _topics.PublishTo("u", "k", "a", "b");
             _topics.Apply(new RemoveTopicCommand("u"));
-            Assert.Equal(before, _topics.State.Held());
+            Assert.Equal(hashBefore, _topics.State.ComputeDataHash());
             _topics.Driver.TimeMs += 5000;
         }
     }
 
     [Fact]
-    public void No_refusal_changes_what_is_held_but_that_covered_messages_go()
+    public void Rejected_command_changes_nothing_except_trimming_checkpointed_messages()
     {
-        foreach (var seed in TestSeed.Range(10))
+        foreach (var seed in TestSeed.GetSeeds(10))
         {
-            var traffic = new TopicTraffic(seed);
-            var topics = new TopicDriver(Traffic.Limits);
+            var workload = new TopicWorkload(seed);
+            var topics = new TopicDriver(RandomWorkload.Limits);
             for (var step = 0; step < 1000; step++)
             {
-                topics.Driver.ClockMs = traffic.ClockMs();
-                var (before, bytes, command) = (topics.State.Held(), topics.State.Topics.Bytes, traffic.Command());
+                topics.Driver.WallClockMs = workload.NextWallClockMs();
+                var (hashBefore, bytes, command) = (
+                    topics.State.ComputeDataHash(),
+                    topics.State.Topics.Bytes,
+                    workload.NextCommand()
+                );
                 var result = topics.Apply(command);
-                traffic.Saw(command, result);
-                var isRefused = result.Status is not (CommandStatus.Ok or CommandStatus.CheckpointOld);
-                var hasMadeRoom =
-                    result.Status == CommandStatus.MessagesFull
+                workload.Observe(command, result);
+                var isRejected = result.Status is not (CommandStatus.Ok or CommandStatus.CheckpointOutdated);
+                var hasTrimmed =
+                    result.Status == CommandStatus.MessageQuotaExceeded
                     && topics.State.Topics.Bytes < bytes
-                    && topics.State.Topics.List("", 100).Any(view => view.Checkpoint > 0);
+                    && topics.State.Topics.List("", 100).Any(description => description.CheckpointOffset > 0);
                 Assert.True(
-                    !isRefused || hasMadeRoom || before == topics.State.Held(),
+                    !isRejected || hasTrimmed || hashBefore == topics.State.ComputeDataHash(),
                     $"seed {seed}, step {step}: {command} gave {result.Status}"
                 );
             }
         }
     }
 
-    private static (long, long) Offsets(CommandResult result)
+    private static (long, long) GetOffsetRange(CommandResult result)
     {
-        Assert.Equal((CommandStatus.Ok, false), (result.Status, result.Repeated));
-        return (result.First, result.Last);
+        Assert.Equal((CommandStatus.Ok, false), (result.Status, result.IsReplayed));
+        return (result.FirstValue, result.LastValue);
     }
 }
 
 /// <summary>A state at the level of topics, and short words for what is done to the topic <c>t</c>.</summary>
 internal sealed class TopicDriver
 {
-    private ulong _upload;
+    private ulong _uploadId;
 
     public TopicDriver(StateLimits? limits = null)
     {
-        Driver = new Driver(limits ?? StateLimits.Standard);
-        Apply(new RaiseLevelCommand(FeatureLevel.Topics));
+        Driver = new StateDriver(limits ?? StateLimits.Default);
+        Apply(new RaiseFeatureLevelCommand(FeatureLevel.Topics));
     }
 
-    public Driver Driver { get; }
+    public StateDriver Driver { get; }
 
     public OrdoState State => Driver.State;
 
-    public TopicView View => State.Topics.Find("t")!;
+    public TopicDescription Description => State.Topics.Find("t")!;
 
-    public long Room
+    public long QuotaBytes
     {
         set => Driver.SetTopicQuota(value);
     }
@@ -472,11 +528,11 @@ internal sealed class TopicDriver
     public CommandResult Apply(Command command) => Driver.Apply(command);
 
     /// <summary>Applies what must change nothing, and gives its status.</summary>
-    public CommandStatus Refused(Command command)
+    public CommandStatus ApplyExpectingNoChange(Command command)
     {
-        var before = State.Held();
+        var hashBefore = State.ComputeDataHash();
         var status = Apply(command).Status;
-        Assert.Equal(before, State.Held());
+        Assert.Equal(hashBefore, State.ComputeDataHash());
         return status;
     }
 
@@ -486,45 +542,47 @@ internal sealed class TopicDriver
         Apply(
             new PublishCommand(
                 topic,
-                [.. messages.Select(each => new MessageContent(Encoding.ASCII.GetBytes(each)))],
-                Key: key
+                [.. messages.Select(message => new MessageContent(Encoding.ASCII.GetBytes(message)))],
+                IdempotencyKey: key
             )
         );
 
-    public void Limit(TopicLimits limits)
+    public void SetRetention(TopicRetention retention)
     {
         if (State.Topics.Find("t") is null)
         {
             Apply(new SetTopicCommand("t", default));
         }
 
-        Apply(new SetTopicCommand("t", limits, Change: true));
+        Apply(new SetTopicCommand("t", retention, IsUpdate: true));
     }
 
     /// <summary>Uploads a checkpoint in its parts and seals it.</summary>
-    public CommandStatus Checkpoint(long offset, params string[] parts)
+    public CommandStatus SaveCheckpoint(long offset, params string[] parts)
     {
-        _upload++;
+        _uploadId++;
         parts = parts is [] ? ["state"] : parts;
-        foreach (var (at, part) in parts.Index())
+        foreach (var (index, part) in parts.Index())
         {
             Assert.Equal(
                 CommandStatus.Ok,
-                Apply(new CheckpointPartCommand("t", _upload, at, Encoding.ASCII.GetBytes(part))).Status
+                Apply(new CheckpointPartCommand("t", _uploadId, index, Encoding.ASCII.GetBytes(part))).Status
             );
         }
 
-        return Apply(new SealCheckpointCommand("t", _upload, parts.Length, offset)).Status;
+        return Apply(new SealCheckpointCommand("t", _uploadId, parts.Length, offset)).Status;
     }
 
-    public TopicPage? Read(long from) => State.Topics.Read("t", new TopicPlace(0, from));
+    public TopicPage? Read(long offset) => State.Topics.Read("t", new TopicCursor(0, offset));
 
     /// <summary>All messages that are kept, each behind its offset.</summary>
-    public string Messages(string topic = "t") =>
+    public string FormatMessages(string topic = "t") =>
         string.Join(
             ' ',
-            (State.Topics.Read(topic, new TopicPlace(0, State.Topics.Find(topic)!.First))?.Messages ?? []).Select(
-                each => $"{each.Offset}{Encoding.ASCII.GetString(each.Data.Span)}{(each.Skipped ? "!" : "")}"
+            (
+                State.Topics.Read(topic, new TopicCursor(0, State.Topics.Find(topic)!.FirstOffset))?.Messages ?? []
+            ).Select(message =>
+                $"{message.Offset}{Encoding.ASCII.GetString(message.Data.Span)}{(message.IsSkipped ? "!" : "")}"
             )
         );
 }

@@ -11,83 +11,83 @@ internal static partial class ClientsPage
     public static string Path { get; } = System.IO.Path.Combine(Repository.Root, "docs", "CLIENTS.md");
 
     /// <summary>The languages that have a program for ids.</summary>
-    public static IReadOnlyList<Section> Sections { get; } =
-    [.. Read().Where(section => section.Commands.Count > 0 && !IsOfMessages(section))];
+    public static IReadOnlyList<LanguageSection> SequenceSections { get; } =
+    [.. ParseSections().Where(section => section.Commands.Count > 0 && !IsTopicSection(section))];
 
     /// <summary>The programs for messages.</summary>
-    public static IReadOnlyList<Section> Messages { get; } = [.. Read().Where(IsOfMessages)];
+    public static IReadOnlyList<LanguageSection> TopicSections { get; } = [.. ParseSections().Where(IsTopicSection)];
 
     /// <summary>The page as it stands, and as it is with each file in its place.</summary>
-    public static (string Stands, string Meant) Text()
+    public static (string Actual, string Expected) ReadActualAndExpected()
     {
-        var stands = File.ReadAllText(Path);
+        var actual = File.ReadAllText(Path);
         return (
-            stands,
-            ShownFile()
-                .Replace(stands, match =>
-                    match.Groups["head"].Value + FileOf(match.Groups["file"].Value) + match.Groups["foot"].Value
+            actual,
+            EmbeddedFileRegex()
+                .Replace(actual, match =>
+                    match.Groups["head"].Value + ReadSourceFile(match.Groups["file"].Value) + match.Groups["foot"].Value
                 )
         );
     }
 
-    private static bool IsOfMessages(Section section) =>
+    private static bool IsTopicSection(LanguageSection section) =>
         section.Language.StartsWith("Messages", StringComparison.Ordinal);
 
-    private static string FileOf(string name) =>
+    private static string ReadSourceFile(string name) =>
         File.ReadAllText(System.IO.Path.Combine(Repository.Root, "docs", name));
 
-    private static IEnumerable<Section> Read() =>
-        from Match part in Part().Matches(Text().Stands)
-        let text = part.Groups["text"].Value
-        let run = Run().Match(text)
-        let packages = Debian().Match(text)
-        select new Section(
-            part.Groups["name"].Value,
-            [.. ShownFile().Matches(text).Select(match => match.Groups["file"].Value)],
+    private static IEnumerable<LanguageSection> ParseSections() =>
+        from Match sectionMatch in SectionRegex().Matches(ReadActualAndExpected().Actual)
+        let text = sectionMatch.Groups["text"].Value
+        let runMatch = CommandsAndOutputRegex().Match(text)
+        let packages = DebianPackagesRegex().Match(text)
+        select new LanguageSection(
+            sectionMatch.Groups["name"].Value,
+            [.. EmbeddedFileRegex().Matches(text).Select(match => match.Groups["file"].Value)],
             packages.Groups["packages"].Value.Split(' ', StringSplitOptions.RemoveEmptyEntries),
-            run.Groups["commands"].Value.Split('\n', StringSplitOptions.RemoveEmptyEntries),
-            run.Groups["shown"].Value.Split('\n', StringSplitOptions.RemoveEmptyEntries)
+            runMatch.Groups["commands"].Value.Split('\n', StringSplitOptions.RemoveEmptyEntries),
+            runMatch.Groups["shown"].Value.Split('\n', StringSplitOptions.RemoveEmptyEntries)
         );
 
     [GeneratedRegex(
         @"^## (?<name>[^\n]+)\n(?<text>.*?)(?=^## |\z)",
         RegexOptions.Multiline | RegexOptions.Singleline | RegexOptions.ExplicitCapture,
-        Patterns.LimitMs
+        RegexDefaults.TimeoutMs
     )]
-    private static partial Regex Part();
+    private static partial Regex SectionRegex();
 
     [GeneratedRegex(
         @"^(?<head>\[docs/(?<file>clients/[^\]]+)\]\(\k<file>\)\n\n```\w+\n).*?(?<foot>^```$)",
         RegexOptions.Multiline | RegexOptions.Singleline | RegexOptions.ExplicitCapture,
-        Patterns.LimitMs
+        RegexDefaults.TimeoutMs
     )]
-    private static partial Regex ShownFile();
+    private static partial Regex EmbeddedFileRegex();
 
     [GeneratedRegex(
         @"^```sh\n(?<commands>.*?)^```\n\n```\n(?<shown>.*?)^```$",
         RegexOptions.Multiline | RegexOptions.Singleline | RegexOptions.ExplicitCapture,
-        Patterns.LimitMs
+        RegexDefaults.TimeoutMs
     )]
-    private static partial Regex Run();
+    private static partial Regex CommandsAndOutputRegex();
 
     [GeneratedRegex(
         "^Debian: `apt install (?<packages>[^`]+)`",
         RegexOptions.Multiline | RegexOptions.ExplicitCapture,
-        Patterns.LimitMs
+        RegexDefaults.TimeoutMs
     )]
-    private static partial Regex Debian();
+    private static partial Regex DebianPackagesRegex();
 
     /// <summary>One language.</summary>
     /// <param name="Language">Its name, which is the title of the section.</param>
     /// <param name="Files">The files shown, named from docs.</param>
     /// <param name="Packages">The packages of Debian it needs.</param>
     /// <param name="Commands">What a reader types; the last one runs the program.</param>
-    /// <param name="Shown">What that prints, with a new cluster.</param>
-    internal sealed record Section(
+    /// <param name="ExpectedOutput">What that prints, with a new cluster.</param>
+    internal sealed record LanguageSection(
         string Language,
         IReadOnlyList<string> Files,
         IReadOnlyList<string> Packages,
         IReadOnlyList<string> Commands,
-        IReadOnlyList<string> Shown
+        IReadOnlyList<string> ExpectedOutput
     );
 }

@@ -11,24 +11,25 @@ namespace Ordo.EndToEnd.Tests.Docs;
 /// docs/CLIENTS.md shows programs that work: they are run as they stand there, with the commands that stand there, and
 /// while members die.
 /// </summary>
-public sealed class ClientsPageTests(ClientPrograms programs) : IClassFixture<ClientPrograms>
+public sealed class ClientsPageTests(ClientProgramsFixture programs) : IClassFixture<ClientProgramsFixture>
 {
-    public static TheoryData<string> Languages => [.. ClientsPage.Sections.Select(section => section.Language)];
+    public static TheoryData<string> SequenceLanguages =>
+        [.. ClientsPage.SequenceSections.Select(section => section.Language)];
 
-    public static TheoryData<string> Programs =>
-        [.. ClientsPage.Sections.Concat(ClientsPage.Messages).Select(section => section.Language)];
+    public static TheoryData<string> AllLanguages =>
+        [.. ClientsPage.SequenceSections.Concat(ClientsPage.TopicSections).Select(section => section.Language)];
 
     [Fact]
-    public void The_page_shows_each_file_as_it_is()
+    public void Embedded_code_matches_the_source_files()
     {
-        var (stands, meant) = ClientsPage.Text();
+        var (actual, expected) = ClientsPage.ReadActualAndExpected();
         if (Environment.GetEnvironmentVariable("ORDO_REWRITE") == "1")
         {
-            File.WriteAllText(ClientsPage.Path, meant);
+            File.WriteAllText(ClientsPage.Path, expected);
         }
         else
         {
-            Assert.Equal(meant, stands);
+            Assert.Equal(expected, actual);
         }
 
         var docs = Path.Combine(Repository.Root, "docs");
@@ -38,25 +39,28 @@ public sealed class ClientsPageTests(ClientPrograms programs) : IClassFixture<Cl
         Assert.Equal(
             files.Order(StringComparer.Ordinal),
             ClientsPage
-                .Sections.Concat(ClientsPage.Messages)
+                .SequenceSections.Concat(ClientsPage.TopicSections)
                 .SelectMany(section => section.Files)
                 .Order(StringComparer.Ordinal)
         );
     }
 
     [Fact]
-    public void The_packages_that_the_page_names_are_those_that_the_tests_install()
+    public void Documented_packages_match_the_installed_test_dependencies()
     {
-        static string DependenciesOf(params string[] package) =>
+        static string ReadDependencies(params string[] package) =>
             JsonDocument
                 .Parse(File.ReadAllText(Path.Combine([Repository.Root, .. package, "package.json"])))
                 .RootElement.GetProperty("dependencies")
                 .GetRawText();
 
-        Assert.Equal(DependenciesOf("tests", "Ordo.TestSupport", "Node"), DependenciesOf("docs", "clients", "node"));
+        Assert.Equal(
+            ReadDependencies("tests", "Ordo.TestSupport", "Node"),
+            ReadDependencies("docs", "clients", "node")
+        );
         var script = File.ReadAllText(Path.Combine(Repository.Root, "eng", "install-test-deps"));
         var installed = ClientsPage
-            .Sections.Where(section => section.Language is "Python" or "Java" or "Go")
+            .SequenceSections.Where(section => section.Language is "Python" or "Java" or "Go")
             .SelectMany(section => section.Packages)
             .ToList();
         Assert.NotEmpty(installed);
@@ -64,46 +68,53 @@ public sealed class ClientsPageTests(ClientPrograms programs) : IClassFixture<Cl
     }
 
     [Theory]
-    [MemberData(nameof(Programs))]
-    public async Task A_program_prints_what_the_page_shows(string language)
+    [MemberData(nameof(AllLanguages))]
+    public async Task Program_prints_the_documented_output(string language)
     {
-        var section = await MadeAsync(language);
-        await using var cluster = await UpCluster.StartAsync();
+        var section = await BuildProgramAsync(language);
+        await using var cluster = await OrdoUpCluster.StartAsync();
 
-        await using var program = programs.Start(section, cluster.Environment["ORDO_SERVER"]);
-        var done = await program.FinishedAsync();
+        await using var program = programs.Start(section, cluster.ClientEnvironment["ORDO_SERVER"]);
+        var result = await program.WaitForResultAsync();
 
-        Assert.Equal(section.Shown, done.Succeeded());
+        Assert.Equal(section.ExpectedOutput, result.AssertSuccess());
     }
 
     [Theory]
-    [MemberData(nameof(Languages))]
-    public async Task A_leader_that_is_killed_under_a_program_costs_it_no_id_and_gives_none_twice(string language)
+    [MemberData(nameof(SequenceLanguages))]
+    public async Task Program_loses_and_duplicates_no_ID_when_the_leader_is_killed(string language)
     {
-        var section = await MadeAsync(language);
+        var section = await BuildProgramAsync(language);
         // A process for each request, as with curl, takes its time; the others do thousands of them in the same second.
-        var (asked, enough) = language == "curl" ? (60, 20) : (50_000, 2_000);
-        if (!await IsKilledUnderAsync(section, asked, enough))
+        var (idCount, idsBeforeKill) = language == "curl" ? (60, 20) : (50_000, 2_000);
+        if (!await TryKillLeaderDuringRunAsync(section, idCount, idsBeforeKill))
         {
-            Assert.True(await IsKilledUnderAsync(section, 10 * asked, enough), "It ended before the kill, twice.");
+            Assert.True(
+                await TryKillLeaderDuringRunAsync(section, 10 * idCount, idsBeforeKill),
+                "It ended before the kill, twice."
+            );
         }
     }
 
     /// <summary>
     /// Whether the leader could be killed while the program ran: on a busy machine it may end before.
     /// </summary>
-    private async Task<bool> IsKilledUnderAsync(ClientsPage.Section section, int asked, int enough)
+    private async Task<bool> TryKillLeaderDuringRunAsync(
+        ClientsPage.LanguageSection section,
+        int idCount,
+        int idsBeforeKill
+    )
     {
-        await using var cluster = await UpCluster.StartAsync(3, "--processes");
-        var leader = await cluster.LeaderAsync();
+        await using var cluster = await OrdoUpCluster.StartAsync(3, "--processes");
+        var leader = await cluster.WaitForLeaderAsync();
         var leaderFirst = cluster.Members.OrderBy(member => member.Id == leader ? 0 : 1).ToList();
         await using var program = programs.Start(
             section,
             string.Join(',', leaderFirst.Select(member => member.Address)),
-            $"{asked}"
+            $"{idCount}"
         );
-        await Until.TrueAsync($"{enough} ids", async () =>
-            program.Exited.IsCompleted || await LastAsync(leaderFirst[1], "local") >= enough
+        await Eventually.TrueAsync($"{idsBeforeKill} ids", async () =>
+            program.Exited.IsCompleted || await GetLastIdAsync(leaderFirst[1], "local") >= idsBeforeKill
         );
         if (program.Exited.IsCompleted)
         {
@@ -111,67 +122,69 @@ public sealed class ClientsPageTests(ClientPrograms programs) : IClassFixture<Cl
         }
 
         cluster.KillMember(leader);
-        var lines = (await program.FinishedAsync()).Succeeded();
+        var lines = (await program.WaitForResultAsync()).AssertSuccess();
 
         Assert.EndsWith(
-            string.Create(CultureInfo.InvariantCulture, $": {asked} ids, 13 to {asked + 12}"),
+            string.Create(CultureInfo.InvariantCulture, $": {idCount} ids, 13 to {idCount + 12}"),
             lines[3],
             StringComparison.Ordinal
         );
-        Assert.Equal(asked + 12, await LastAsync(leaderFirst[1], "linearizable"));
+        Assert.Equal(idCount + 12, await GetLastIdAsync(leaderFirst[1], "linearizable"));
         return true;
     }
 
     [Fact]
-    public async Task Without_a_majority_every_program_says_that_nothing_was_done()
+    public async Task Every_program_reports_unavailable_without_a_quorum()
     {
         // The member must reject the request well before the programs' own deadline, which includes their start-up.
-        await using var cluster = await ServedCluster.StartAsync(3, prepare: cluster =>
+        await using var cluster = await OrdoServeCluster.StartAsync(3, prepare: cluster =>
             cluster.Configure("requests", new JsonObject { ["deadlineMs"] = 1000 })
         );
-        var leader = await cluster.LeaderAsync();
-        var left = leader % 3 + 1;
-        foreach (var member in cluster.Members.Where(member => member.Id != left))
+        var leader = await cluster.WaitForLeaderAsync();
+        var survivor = leader % 3 + 1;
+        foreach (var member in cluster.Members.Where(member => member.Id != survivor))
         {
             await cluster.KillAsync(member.Id);
         }
 
-        await Until.TrueAsync("no leader", async () =>
-            (await cluster.Member(left).SendAsync(HttpMethod.Get, "v1/cluster")).Text.Contains(
+        await Eventually.TrueAsync("no leader", async () =>
+            (await cluster.GetMember(survivor).SendAsync(HttpMethod.Get, "v1/cluster")).Body.Contains(
                 "\"leader\":null",
                 StringComparison.Ordinal
             )
         );
-        await EveryProgramEndsAsync(cluster.Member(left).Address, _ => "NotDone");
+        await AssertAllProgramsFailAsync(cluster.GetMember(survivor).Address, _ => "NotDone");
     }
 
     [Fact]
-    public async Task A_server_that_never_answers_leaves_every_program_in_doubt_that_may_have_sent_its_request()
+    public async Task Unresponsive_server_yields_outcome_unknown_if_the_request_was_sent()
     {
         using var silent = new TcpListener(IPAddress.Loopback, 0); // The system takes the connection; nobody takes it from the system.
         silent.Start();
 
         // The client library opens its session first, and so knows that it has asked for no id.
-        await EveryProgramEndsAsync($"{silent.LocalEndpoint}", language => language == ".NET" ? "NotDone" : "Unknown");
+        await AssertAllProgramsFailAsync($"{silent.LocalEndpoint}", language =>
+            language == ".NET" ? "NotDone" : "Unknown"
+        );
     }
 
     [Fact]
-    public async Task An_answer_that_breaks_off_is_in_doubt()
+    public async Task Truncated_response_yields_outcome_unknown()
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
-        await MadeAsync("curl");
-        var answering = AnswerInPartAsync(listener);
-        await EndsAsync(
-            ClientsPage.Sections.Single(section => section.Language == "curl"),
+        await BuildProgramAsync("curl");
+        var responseTask = SendTruncatedResponseAsync(listener);
+        await AssertProgramFailsAsync(
+            ClientsPage.SequenceSections.Single(section => section.Language == "curl"),
             $"{listener.LocalEndpoint}",
             "Unknown"
         );
-        await answering;
+        await responseTask;
     }
 
     /// <summary>Takes a request and says that it was done, but what is given does not come to its end.</summary>
-    private static async Task AnswerInPartAsync(TcpListener listener)
+    private static async Task SendTruncatedResponseAsync(TcpListener listener)
     {
         using var connection = await listener.AcceptTcpClientAsync(TestContext.Current.CancellationToken);
         var stream = connection.GetStream();
@@ -183,42 +196,44 @@ public sealed class ClientsPageTests(ClientPrograms programs) : IClassFixture<Cl
         );
     }
 
-    private async Task EveryProgramEndsAsync(string server, Func<string, string> says)
+    private async Task AssertAllProgramsFailAsync(string server, Func<string, string> getErrorKind)
     {
-        var ended = new List<Task>();
-        foreach (var section in ClientsPage.Sections)
+        var assertions = new List<Task>();
+        foreach (var section in ClientsPage.SequenceSections)
         {
-            if (await programs.TryMakeAsync(section))
+            if (await programs.TryBuildAsync(section))
             {
-                ended.Add(EndsAsync(section, server, says(section.Language)));
+                assertions.Add(AssertProgramFailsAsync(section, server, getErrorKind(section.Language)));
             }
         }
 
-        await Task.WhenAll(ended);
+        await Task.WhenAll(assertions);
     }
 
-    private async Task EndsAsync(ClientsPage.Section section, string server, string word)
+    private async Task AssertProgramFailsAsync(ClientsPage.LanguageSection section, string server, string errorKind)
     {
         await using var program = programs.Start(section, server);
-        var done = await program.FinishedAsync();
-        Assert.True(done.ExitCode == 1, $"{section.Language} ended with {done.ExitCode}.");
-        Assert.Empty(done.Output);
+        var result = await program.WaitForResultAsync();
+        Assert.True(result.ExitCode == 1, $"{section.Language} ended with {result.ExitCode}.");
+        Assert.Empty(result.OutputLines);
         Assert.True(
-            done.Errors.Any(line => line.StartsWith($"{word}: ", StringComparison.Ordinal)),
-            $"{section.Language}: {string.Join(" | ", done.Errors)}"
+            result.ErrorLines.Any(line => line.StartsWith($"{errorKind}: ", StringComparison.Ordinal)),
+            $"{section.Language}: {string.Join(" | ", result.ErrorLines)}"
         );
     }
 
-    private static async Task<long> LastAsync(MemberApi member, string read)
+    private static async Task<long> GetLastIdAsync(MemberHttpClient member, string readMode)
     {
-        var answer = await member.SendAsync(HttpMethod.Get, $"v1/sequences/orders?read={read}");
-        return answer.Json.TryGetProperty("last", out var last) ? last.GetInt64() : 0;
+        var response = await member.SendAsync(HttpMethod.Get, $"v1/sequences/orders?read={readMode}");
+        return response.Json.TryGetProperty("last", out var last) ? last.GetInt64() : 0;
     }
 
-    private async Task<ClientsPage.Section> MadeAsync(string language)
+    private async Task<ClientsPage.LanguageSection> BuildProgramAsync(string language)
     {
-        var section = ClientsPage.Sections.Concat(ClientsPage.Messages).Single(section => section.Language == language);
-        Prerequisite.Require(await programs.TryMakeAsync(section), $"the {language} tools that docs/CLIENTS.md names");
+        var section = ClientsPage
+            .SequenceSections.Concat(ClientsPage.TopicSections)
+            .Single(section => section.Language == language);
+        Prerequisite.Require(await programs.TryBuildAsync(section), $"the {language} tools that docs/CLIENTS.md names");
         return section;
     }
 }

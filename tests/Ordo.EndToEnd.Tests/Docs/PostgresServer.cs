@@ -9,12 +9,12 @@ internal sealed class PostgresServer : IAsyncDisposable
     private const string User = "postgres";
 
     private readonly TemporaryFolder _folder = new();
-    private RunningProgram? _server;
+    private TestProcess? _server;
 
     private PostgresServer() { }
 
     /// <summary>The newest one installed, as Debian does it; null without.</summary>
-    private static string? Programs { get; } =
+    private static string? BinDirectory { get; } =
         Directory.Exists("/usr/lib/postgresql")
             ? Directory
                 .GetDirectories("/usr/lib/postgresql")
@@ -26,7 +26,7 @@ internal sealed class PostgresServer : IAsyncDisposable
     /// <summary>Starts one and waits until it answers; skips the test where it is not installed.</summary>
     public static async Task<PostgresServer> StartAsync()
     {
-        Prerequisite.Require(Programs is not null && File.Exists("/usr/bin/setpriv"), "the package postgresql");
+        Prerequisite.Require(BinDirectory is not null && File.Exists("/usr/bin/setpriv"), "the package postgresql");
         var server = new PostgresServer();
         try
         {
@@ -41,14 +41,14 @@ internal sealed class PostgresServer : IAsyncDisposable
     }
 
     /// <summary>Runs one statement: its rows, or what it fails with.</summary>
-    public async Task<string> AnswerAsync(string statement)
+    public async Task<string> QueryAsync(string statement)
     {
-        var done = await RunningProgram.RunAsync(
+        var result = await TestProcess.RunAsync(
             _folder.Path,
-            Path.Combine(Programs!, "psql"),
+            Path.Combine(BinDirectory!, "psql"),
             ["-h", _folder.Path, "-U", User, "-Atqc", statement, "postgres"]
         );
-        return string.Join('\n', done.ExitCode == 0 ? done.Output : done.Errors);
+        return string.Join('\n', result.ExitCode == 0 ? result.OutputLines : result.ErrorLines);
     }
 
     /// <inheritdoc/>
@@ -56,15 +56,15 @@ internal sealed class PostgresServer : IAsyncDisposable
     {
         if (_server is not null)
         {
-            Signals.TerminateProcess(_server.Id); // It clears away what it shares with its processes.
-            await _server.Exited.WaitAsync(Until.Limit, CancellationToken.None);
+            UnixProcess.Terminate(_server.Id); // It clears away what it shares with its processes.
+            await _server.Exited.WaitAsync(Eventually.DefaultTimeout, CancellationToken.None);
             await _server.DisposeAsync();
         }
 
         _folder.Dispose();
     }
 
-    private static string[] AsUser(params string[] command) =>
+    private static string[] WrapAsPostgresUser(params string[] command) =>
         Environment.IsPrivilegedProcess
             ? ["setpriv", "--reuid", User, "--regid", User, "--clear-groups", .. command]
             : command;
@@ -73,25 +73,42 @@ internal sealed class PostgresServer : IAsyncDisposable
     {
         if (Environment.IsPrivilegedProcess)
         {
-            (await RunningProgram.RunAsync("/", "/bin/chown", [User, _folder.Path])).Succeeded();
+            (await TestProcess.RunAsync("/", "/bin/chown", [User, _folder.Path])).AssertSuccess();
         }
 
         var data = Path.Combine(_folder.Path, "data");
         (
-            await RunningProgram.RunAsync(
+            await TestProcess.RunAsync(
                 "/",
                 "/usr/bin/env",
-                AsUser(Path.Combine(Programs!, "initdb"), "-D", data, "-U", User, "-A", "trust", "--no-sync")
+                WrapAsPostgresUser(
+                    Path.Combine(BinDirectory!, "initdb"),
+                    "-D",
+                    data,
+                    "-U",
+                    User,
+                    "-A",
+                    "trust",
+                    "--no-sync"
+                )
             )
-        ).Succeeded();
-        _server = RunningProgram.Start(
+        ).AssertSuccess();
+        _server = TestProcess.Start(
             "/",
             "/usr/bin/env",
-            AsUser(Path.Combine(Programs!, "postgres"), "-D", data, "-k", _folder.Path, "-c", "listen_addresses=")
+            WrapAsPostgresUser(
+                Path.Combine(BinDirectory!, "postgres"),
+                "-D",
+                data,
+                "-k",
+                _folder.Path,
+                "-c",
+                "listen_addresses="
+            )
         );
-        await Until.TrueAsync("PostgreSQL answers", async () =>
-            _server.Exited.IsCompleted || await AnswerAsync("SELECT 1") == "1"
+        await Eventually.TrueAsync("PostgreSQL answers", async () =>
+            _server.Exited.IsCompleted || await QueryAsync("SELECT 1") == "1"
         );
-        Assert.False(_server.Exited.IsCompleted, string.Join(" | ", _server.Errors));
+        Assert.False(_server.Exited.IsCompleted, string.Join(" | ", _server.ErrorLines));
     }
 }

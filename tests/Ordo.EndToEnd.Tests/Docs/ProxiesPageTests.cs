@@ -9,21 +9,24 @@ public sealed class ProxiesPageTests
     [Theory]
     [InlineData("nginx")]
     [InlineData("haproxy")]
-    public async Task The_client_library_and_HTTP_clients_work_through_the_documented_proxy(string proxy)
+    public async Task Client_library_and_HTTP_clients_work_through_the_documented_proxy(string proxy)
     {
         var program = $"/usr/sbin/{proxy}";
         Prerequisite.Require(File.Exists(program), $"the package {proxy}");
         Prerequisite.RequirePrograms("curl");
-        await using var cluster = await UpCluster.StartAsync();
-        await cluster.PrintedAsync("certs", "dev", "--out", "certs", "--host", "localhost");
+        await using var cluster = await OrdoUpCluster.StartAsync();
+        await cluster.GetOutputAsync("certs", "dev", "--out", "certs", "--host", "localhost");
         var certificates = Path.Combine(cluster.Folder, "certs");
         File.Copy(Path.Combine(certificates, "member.pem"), Path.Combine(certificates, "proxy.pem"));
         File.Copy(Path.Combine(certificates, "member.key"), Path.Combine(certificates, "proxy.pem.key"));
-        var port = FreePorts.Tcp();
+        var port = FreePorts.AllocateTcp();
         var configuration = Path.Combine(cluster.Folder, "proxy.conf");
-        File.WriteAllText(configuration, Localize(ConfigurationOf(proxy), cluster, port, certificates));
+        File.WriteAllText(
+            configuration,
+            SubstituteLocalAddresses(ReadDocumentedConfiguration(proxy), cluster, port, certificates)
+        );
         string[] arguments = proxy == "nginx" ? ["-p", cluster.Folder, "-e", "stderr", "-c"] : ["-db", "-f"];
-        await using var running = RunningProgram.Start(cluster.Folder, program, [.. arguments, configuration]);
+        await using var proxyProcess = TestProcess.Start(cluster.Folder, program, [.. arguments, configuration]);
 
         var url = $"https://localhost:{port}";
         var environment = new Dictionary<string, string>
@@ -32,58 +35,67 @@ public sealed class ProxiesPageTests
             ["SSL_CERT_FILE"] = Path.Combine(certificates, "authority.pem"),
             ["CURL_CA_BUNDLE"] = Path.Combine(certificates, "authority.pem"),
         };
-        await Until.TrueAsync(
-            () => $"{proxy} forwards requests. It reported: {string.Join('\n', running.Errors)}",
-            async () => (await CurlAsync($"{url}/health/ready")).ExitCode == 0
+        await Eventually.TrueAsync(
+            () => $"{proxy} forwards requests. It reported: {string.Join('\n', proxyProcess.ErrorLines)}",
+            async () => (await RunCurlAsync($"{url}/health/ready")).ExitCode == 0
         );
 
         // The command "client" keeps one stream of the client library open for all of its requests.
         const int requests = 50;
-        var ids = (await OrdoAsync(string.Concat(Enumerable.Repeat("get\n", requests)), "client")).Succeeded();
+        var ids = (await RunOrdoAsync(string.Concat(Enumerable.Repeat("get\n", requests)), "client")).AssertSuccess();
         Assert.Contains(ids, line => line.EndsWith($"Received id: {requests}", StringComparison.Ordinal));
 
         // The benchmark sends concurrent requests and checks every ID.
-        (await OrdoAsync("", "bench", "next", "--server", url, "--callers", "8", "--seconds", "1")).Succeeded();
+        (await RunOrdoAsync("", "bench", "next", "--server", url, "--callers", "8", "--seconds", "1")).AssertSuccess();
 
         foreach (var version in new[] { "--http1.1", "--http2" })
         {
-            (await CurlAsync(version, "-X", "POST", $"{url}/v1/sequences/a/next")).Succeeded();
-            (await CurlAsync(version, "-d", "", "-H", $"Origin: {url}", $"{url}/v1/sequences/a/next")).Succeeded();
-            var foreign = await CurlAsync(version, "-d", "", "-H", "Origin: null", $"{url}/v1/sequences/a/next");
+            (await RunCurlAsync(version, "-X", "POST", $"{url}/v1/sequences/a/next")).AssertSuccess();
+            (
+                await RunCurlAsync(version, "-d", "", "-H", $"Origin: {url}", $"{url}/v1/sequences/a/next")
+            ).AssertSuccess();
+            var crossOriginResult = await RunCurlAsync(
+                version,
+                "-d",
+                "",
+                "-H",
+                "Origin: null",
+                $"{url}/v1/sequences/a/next"
+            );
             Assert.Contains(
                 $"{(int)HttpStatusCode.Forbidden}",
-                string.Concat(foreign.Errors),
+                string.Concat(crossOriginResult.ErrorLines),
                 StringComparison.Ordinal
             );
         }
 
         // A buffering proxy would hold the event back.
-        (await OrdoAsync("", "topic", "publish", "news", "first")).Succeeded();
-        await using var follower = RunningProgram.Start(
+        (await RunOrdoAsync("", "topic", "publish", "news", "first")).AssertSuccess();
+        await using var follower = TestProcess.Start(
             cluster.Folder,
-            Repository.Ordo,
+            Repository.OrdoExecutable,
             ["topic", "read", "news", "--from", "1", "--follow"],
             environment
         );
-        await follower.LineAsync(line => line.Contains("first", StringComparison.Ordinal));
-        (await OrdoAsync("", "topic", "publish", "news", "second")).Succeeded();
-        await follower.LineAsync(line => line.Contains("second", StringComparison.Ordinal));
+        await follower.WaitForOutputLineAsync(line => line.Contains("first", StringComparison.Ordinal));
+        (await RunOrdoAsync("", "topic", "publish", "news", "second")).AssertSuccess();
+        await follower.WaitForOutputLineAsync(line => line.Contains("second", StringComparison.Ordinal));
 
         if (proxy == "nginx")
         {
-            (await CurlAsync($"{url}/ordo/status.js")).Succeeded();
+            (await RunCurlAsync($"{url}/ordo/status.js")).AssertSuccess();
         }
 
-        Task<Finished> OrdoAsync(string input, params string[] words) =>
-            RunningProgram.RunAsync(cluster.Folder, Repository.Ordo, words, environment, input);
+        Task<ProcessResult> RunOrdoAsync(string input, params string[] arguments) =>
+            TestProcess.RunAsync(cluster.Folder, Repository.OrdoExecutable, arguments, environment, input);
 
-        Task<Finished> CurlAsync(params string[] words) =>
-            RunningProgram.RunAsync(cluster.Folder, "curl", ["-fsS", "--noproxy", "*", .. words], environment);
+        Task<ProcessResult> RunCurlAsync(params string[] arguments) =>
+            TestProcess.RunAsync(cluster.Folder, "curl", ["-fsS", "--noproxy", "*", .. arguments], environment);
     }
 
-    private static string ConfigurationOf(string proxy)
+    private static string ReadDocumentedConfiguration(string proxy)
     {
-        var page = File.ReadAllText(Repository.PathOf("docs/PROXIES.md"));
+        var page = File.ReadAllText(Repository.GetFullPath("docs/PROXIES.md"));
         var blocks = page.Split($"```{proxy}\n").Skip(1).Select(rest => rest.Split("```")[0]).ToList();
         if (proxy == "haproxy")
         {
@@ -108,7 +120,12 @@ public sealed class ProxiesPageTests
             """;
     }
 
-    private static string Localize(string configuration, UpCluster cluster, int port, string certificates)
+    private static string SubstituteLocalAddresses(
+        string configuration,
+        OrdoUpCluster cluster,
+        int port,
+        string certificates
+    )
     {
         foreach (var member in cluster.Members)
         {

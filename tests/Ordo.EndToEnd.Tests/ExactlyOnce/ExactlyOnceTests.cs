@@ -11,42 +11,42 @@ public sealed class ExactlyOnceTests
     private const string Sequence = "once";
 
     /// <summary>The longest name and key: a log of 9 MiB is full after some 20 000 of them.</summary>
-    private static readonly string LongName = new('n', 200);
+    private static readonly string LongSequenceName = new('n', 200);
 
     /// <summary>
     /// The smallest segments and snapshots that the configuration allows, so that the log is cut soon.
     /// </summary>
-    private static readonly Dictionary<string, int> SmallLog = new()
+    private static readonly Dictionary<string, int> SmallLogSettings = new()
     {
         ["snapshotEveryBytes"] = 1024 * 1024,
         ["segmentBytes"] = 9 * 1024 * 1024,
     };
 
     [Fact]
-    public async Task After_the_leader_was_killed_every_member_gives_the_same_answers()
+    public async Task Retries_return_the_same_IDs_after_the_leader_is_killed()
     {
-        await using var cluster = await ServedCluster.StartAsync(3, SmallLog);
-        var requests = await Requests.OpenAsync(cluster.Member(1), Sequence);
+        await using var cluster = await OrdoServeCluster.StartAsync(3, SmallLogSettings);
+        var requests = await RequestReplayer.OpenAsync(cluster.GetMember(1), Sequence);
         await requests.SendNewAsync(cluster.Members);
-        await requests.RepeatAsync(cluster.Members);
+        await requests.AssertRetriesReturnSameIdsAsync(cluster.Members);
 
-        var victim = await cluster.LeaderAsync();
-        await cluster.KillAsync(victim);
-        await cluster.LeaderAsync();
-        await requests.RepeatAsync(cluster.Members.Where(member => member.Id != victim));
-        await requests.ReuseKeysAsync(cluster.Members.Where(member => member.Id != victim));
+        var killedMember = await cluster.WaitForLeaderAsync();
+        await cluster.KillAsync(killedMember);
+        await cluster.WaitForLeaderAsync();
+        await requests.AssertRetriesReturnSameIdsAsync(cluster.Members.Where(member => member.Id != killedMember));
+        await requests.AssertKeyReuseRejectedAsync(cluster.Members.Where(member => member.Id != killedMember));
 
-        cluster.StartMember(victim);
-        await cluster.ReadyAsync();
-        await requests.RepeatAsync(cluster.Members);
-        await NothingElseWasGivenAsync(cluster, requests);
+        cluster.StartMember(killedMember);
+        await cluster.WaitUntilReadyAsync();
+        await requests.AssertRetriesReturnSameIdsAsync(cluster.Members);
+        await AssertNoExtraIdsIssuedAsync(cluster, requests);
     }
 
     [Fact]
-    public async Task After_all_members_were_killed_every_member_gives_the_same_answers()
+    public async Task Retries_return_the_same_IDs_after_all_members_are_killed()
     {
-        await using var cluster = await ServedCluster.StartAsync(3, SmallLog);
-        var requests = await Requests.OpenAsync(cluster.Member(1), Sequence);
+        await using var cluster = await OrdoServeCluster.StartAsync(3, SmallLogSettings);
+        var requests = await RequestReplayer.OpenAsync(cluster.GetMember(1), Sequence);
         await requests.SendNewAsync(cluster.Members);
 
         await Task.WhenAll(cluster.Members.Select(member => cluster.KillAsync(member.Id)));
@@ -55,83 +55,88 @@ public sealed class ExactlyOnceTests
             cluster.StartMember(member.Id);
         }
 
-        await cluster.ReadyAsync();
-        await requests.RepeatAsync(cluster.Members);
-        await requests.ReuseKeysAsync(cluster.Members);
-        await NothingElseWasGivenAsync(cluster, requests);
+        await cluster.WaitUntilReadyAsync();
+        await requests.AssertRetriesReturnSameIdsAsync(cluster.Members);
+        await requests.AssertKeyReuseRejectedAsync(cluster.Members);
+        await AssertNoExtraIdsIssuedAsync(cluster, requests);
     }
 
     [Fact]
-    public async Task After_the_log_was_cut_and_a_snapshot_installed_every_member_gives_the_same_answers()
+    public async Task Retries_return_the_same_IDs_after_compaction_and_snapshot_install()
     {
-        await using var cluster = await ServedCluster.StartAsync(3, SmallLog);
-        var requests = await Requests.OpenAsync(cluster.Member(1), Sequence);
+        await using var cluster = await OrdoServeCluster.StartAsync(3, SmallLogSettings);
+        var requests = await RequestReplayer.OpenAsync(cluster.GetMember(1), Sequence);
         await requests.SendNewAsync(cluster.Members);
-        var lagging = await cluster.LeaderAsync() % 3 + 1;
+        var lagging = await cluster.WaitForLeaderAsync() % 3 + 1;
         var others = cluster.Members.Where(member => member.Id != lagging).ToList();
         await cluster.KillAsync(lagging);
-        var last = (await EntriesAsync(cluster, lagging)).Max();
+        var lastIndex = (await ReadLogIndexesAsync(cluster, lagging)).Max();
 
-        await FillUntilAsync("the logs are cut", others, () =>
-            others.TrueForAll(member => !File.Exists(FirstSegment(cluster, member.Id)))
+        await FillLogUntilAsync("the logs are cut", others, () =>
+            others.TrueForAll(member => !File.Exists(GetFirstSegmentPath(cluster, member.Id)))
         );
-        await requests.RepeatAsync(others);
+        await requests.AssertRetriesReturnSameIdsAsync(others);
 
         cluster.StartMember(lagging);
-        await cluster.ReadyAsync();
-        await requests.RepeatAsync(cluster.Members);
-        await requests.ReuseKeysAsync(cluster.Members);
-        var entries = await EntriesAsync(cluster, lagging);
+        await cluster.WaitUntilReadyAsync();
+        await requests.AssertRetriesReturnSameIdsAsync(cluster.Members);
+        await requests.AssertKeyReuseRejectedAsync(cluster.Members);
+        var indexes = await ReadLogIndexesAsync(cluster, lagging);
         Assert.True(
-            entries.Contains(last) && !entries.Contains(last + 1),
+            indexes.Contains(lastIndex) && !indexes.Contains(lastIndex + 1),
             "The member got entries that a snapshot should have stood for."
         );
 
         // What the snapshot brought survives a restart of its own.
         await cluster.KillAsync(lagging);
         cluster.StartMember(lagging);
-        await cluster.ReadyAsync();
-        await requests.RepeatAsync([cluster.Member(lagging)]);
-        await NothingElseWasGivenAsync(cluster, requests);
+        await cluster.WaitUntilReadyAsync();
+        await requests.AssertRetriesReturnSameIdsAsync([cluster.GetMember(lagging)]);
+        await AssertNoExtraIdsIssuedAsync(cluster, requests);
     }
 
     [Fact]
-    public async Task Sent_to_two_members_at_the_same_instant_it_is_done_once()
+    public async Task Request_sent_to_two_members_concurrently_is_applied_once()
     {
         const int rounds = 50;
-        await using var cluster = await ServedCluster.StartAsync(3, SmallLog);
-        var requests = await Requests.OpenAsync(cluster.Member(1), Sequence);
+        await using var cluster = await OrdoServeCluster.StartAsync(3, SmallLogSettings);
+        var requests = await RequestReplayer.OpenAsync(cluster.GetMember(1), Sequence);
         for (var round = 0; round < rounds; round++)
         {
-            var headers = round % 2 == 0 ? Requests.NewKey() : requests.NewNumber();
-            var (one, other) = (cluster.Members[round % 3], cluster.Members[(round + 1) % 3]);
-            var answers = await Task.WhenAll(
-                requests.SendAsync(one, 2, headers),
-                requests.SendAsync(other, 2, headers)
+            var headers =
+                round % 2 == 0 ? RequestReplayer.CreateIdempotencyKeyHeaders() : requests.CreateSessionHeaders();
+            var (firstMember, secondMember) = (cluster.Members[round % 3], cluster.Members[(round + 1) % 3]);
+            var responses = await Task.WhenAll(
+                requests.SendAsync(firstMember, 2, headers),
+                requests.SendAsync(secondMember, 2, headers)
             );
-            Assert.Equal([(round * 2) + 1, (round * 2) + 1], answers.Select(answer => answer.First));
+            Assert.Equal([(round * 2) + 1, (round * 2) + 1], responses.Select(response => response.FirstId));
         }
 
-        Assert.Equal((rounds * 2) + 1, (await cluster.Member(1).NextAsync(Sequence)).First);
+        Assert.Equal((rounds * 2) + 1, (await cluster.GetMember(1).NextAsync(Sequence)).FirstId);
     }
 
-    private static async Task NothingElseWasGivenAsync(ServedCluster cluster, Requests requests) =>
-        Assert.Equal(requests.Ids + 1, (await cluster.Member(2).NextAsync(Sequence)).First);
+    private static async Task AssertNoExtraIdsIssuedAsync(OrdoServeCluster cluster, RequestReplayer requests) =>
+        Assert.Equal(requests.IssuedIdCount + 1, (await cluster.GetMember(2).NextAsync(Sequence)).FirstId);
 
-    private static string FirstSegment(ServedCluster cluster, int member) =>
-        Path.Combine(cluster.DataOf(member), "wal-0000000000000001.log");
+    private static string GetFirstSegmentPath(OrdoServeCluster cluster, int member) =>
+        Path.Combine(cluster.GetDataDirectory(member), "wal-0000000000000001.log");
 
     /// <summary>Has long commands ordered until a condition is true.</summary>
-    private static async Task FillUntilAsync(string what, List<MemberApi> members, Func<bool> condition)
+    private static async Task FillLogUntilAsync(
+        string description,
+        List<MemberHttpClient> members,
+        Func<bool> condition
+    )
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
         var callers = Enumerable
             .Range(0, 64)
-            .Select(number => FillAsync(members[number % members.Count], stop.Token))
+            .Select(number => FillLogAsync(members[number % members.Count], stop.Token))
             .ToList();
         try
         {
-            await Until.TrueAsync(what, condition, TimeSpan.FromMinutes(3));
+            await Eventually.TrueAsync(description, condition, TimeSpan.FromMinutes(3));
         }
         finally
         {
@@ -141,25 +146,25 @@ public sealed class ExactlyOnceTests
         await Task.WhenAll(callers);
     }
 
-    private static async Task FillAsync(MemberApi member, CancellationToken stop)
+    private static async Task FillLogAsync(MemberHttpClient member, CancellationToken stop)
     {
         while (!stop.IsCancellationRequested)
         {
-            await member.NextAsync(LongName, $"{Guid.NewGuid():N}".PadRight(200, 'k'));
+            await member.NextAsync(LongSequenceName, $"{Guid.NewGuid():N}".PadRight(200, 'k'));
         }
     }
 
     /// <summary>The indexes of all entries in a member's log, which may be running.</summary>
-    private static async Task<HashSet<long>> EntriesAsync(ServedCluster cluster, int member)
+    private static async Task<HashSet<long>> ReadLogIndexesAsync(OrdoServeCluster cluster, int member)
     {
-        var log = await RunningProgram.RunAsync(
+        var log = await TestProcess.RunAsync(
             cluster.Folder,
-            Repository.Ordo,
-            ["wal", cluster.DataOf(member), "--json"]
+            Repository.OrdoExecutable,
+            ["wal", cluster.GetDataDirectory(member), "--json"]
         );
         return
         [
-            .. from line in log.Succeeded()
+            .. from line in log.AssertSuccess()
             let item = JsonDocument.Parse(line).RootElement
             where item.GetProperty("item").GetString() == "record"
             from entry in item.GetProperty("entries").EnumerateArray()

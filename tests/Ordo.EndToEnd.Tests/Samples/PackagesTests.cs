@@ -13,33 +13,39 @@ public sealed class PackagesTests : IDisposable
 
     private readonly TemporaryFolder _folder = new();
 
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+    private static CancellationToken CancellationToken => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task The_shop_builds_from_the_packages_and_numbers_its_invoices()
+    public async Task Shop_sample_builds_from_the_packages_and_issues_an_invoice()
     {
-        string[] packed =
+        string[] packOptions =
         [
             "-p:NoBuild=true",
-            $"-p:Configuration={Repository.Configuration}",
+            $"-p:Configuration={Repository.BuildConfiguration}",
             $"-p:PackageVersion={Version}",
             $"-p:PackageOutputPath={_folder["packages"]}",
         ];
-        await DotnetAsync(
+        await RunDotnetAsync(
             Repository.Root,
-            ["msbuild", "eng/packages.proj", .. packed, "-p:IncludeSymbols=false", "-p:EnablePackageValidation=false"]
+            [
+                "msbuild",
+                "eng/packages.proj",
+                .. packOptions,
+                "-p:IncludeSymbols=false",
+                "-p:EnablePackageValidation=false",
+            ]
         );
-        TakeShopAlone(_folder["source"]);
-        await DotnetAsync(_folder["source"], ["build", "-o", _folder["built"]]);
+        CreateStandaloneShop(_folder["source"]);
+        await RunDotnetAsync(_folder["source"], ["build", "-o", _folder["built"]]);
 
-        await using var shop = RunningSample.StartProgram(
+        await using var shop = SampleProcess.StartProgram(
             Path.Combine(_folder["built"], "Shop"),
             _folder["shop"],
             "--urls",
             "http://127.0.0.1:0"
         );
-        using var web = await shop.WebAsync();
-        using var answer = await web.PostAsJsonAsync(
+        using var http = await shop.CreateHttpClientAsync();
+        using var response = await http.PostAsJsonAsync(
             "/orders",
             new
             {
@@ -47,11 +53,11 @@ public sealed class PackagesTests : IDisposable
                 customer = "Ada",
                 cents = 1250,
             },
-            Cancellation
+            CancellationToken
         );
         Assert.Equal(
             $"INV-{DateTime.Now.Year}-00001",
-            (string?)JsonNode.Parse(await answer.Content.ReadAsStringAsync(Cancellation))!["number"]!
+            (string?)JsonNode.Parse(await response.Content.ReadAsStringAsync(CancellationToken))!["number"]!
         );
         Assert.Equal(0, await shop.StopAsync());
     }
@@ -62,7 +68,7 @@ public sealed class PackagesTests : IDisposable
     /// The sample with packages in place of the projects beside it. What others publish comes from where this
     /// repository's own build has it: nothing is downloaded.
     /// </summary>
-    private void TakeShopAlone(string folder)
+    private void CreateStandaloneShop(string folder)
     {
         var sample = Path.Combine(Repository.Root, "samples", "Shop");
         Directory.CreateDirectory(folder);
@@ -97,29 +103,29 @@ public sealed class PackagesTests : IDisposable
                 <ManagePackageVersionsCentrally>true</ManagePackageVersionsCentrally>
                 <RestoreSources>{_folder["packages"]}</RestoreSources>
                 <RestorePackagesPath>{_folder["taken"]}</RestorePackagesPath>
-                <RestoreFallbackFolders>{string.Join(';', PackageFolders())}</RestoreFallbackFolders>
+                <RestoreFallbackFolders>{string.Join(';', GetPackageFolders())}</RestoreFallbackFolders>
               </PropertyGroup>
             </Project>
             """
         );
     }
 
-    private static IEnumerable<string> PackageFolders()
+    private static IEnumerable<string> GetPackageFolders()
     {
-        using var restored = JsonDocument.Parse(
+        using var assets = JsonDocument.Parse(
             File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "../../../obj/Shop/project.assets.json"))
         );
-        return [.. restored.RootElement.GetProperty("packageFolders").EnumerateObject().Select(folder => folder.Name)];
+        return [.. assets.RootElement.GetProperty("packageFolders").EnumerateObject().Select(folder => folder.Name)];
     }
 
-    private static async Task DotnetAsync(string folder, string[] arguments)
+    private static async Task RunDotnetAsync(string folder, string[] arguments)
     {
         // A node that stays would hold the output open.
-        var ended = await RunningProgram.RunAsync(
+        var result = await TestProcess.RunAsync(
             folder,
             "dotnet",
             [.. arguments, "-v:q", "-nologo", "-nodeReuse:false"]
         );
-        Assert.True(ended.ExitCode == 0, string.Join('\n', ended.Output));
+        Assert.True(result.ExitCode == 0, string.Join('\n', result.OutputLines));
     }
 }

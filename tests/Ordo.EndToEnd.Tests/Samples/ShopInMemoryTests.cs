@@ -24,7 +24,7 @@ public sealed class ShopInMemoryTests : IDisposable
     public ShopInMemoryTests() =>
         _clock.SetLocalTimeZone(TimeZoneInfo.CreateCustomTimeZone("shop", TimeSpan.FromHours(2), "shop", "shop"));
 
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+    private static CancellationToken CancellationToken => TestContext.Current.CancellationToken;
 
     [Theory]
     [InlineData("Ordo:data=real-data", "Ordo:listen=192.0.2.1", "Ordo:apiPort=7410")] // An address that no machine has: a port would fail the start.
@@ -36,79 +36,79 @@ public sealed class ShopInMemoryTests : IDisposable
         "Ordo:cluster:members:1:address=192.0.2.2"
     )]
     [InlineData("Ordo:Endpoints:0=192.0.2.1:7410")] // The shop takes the client of a cluster then.
-    public async Task Its_member_touches_no_file_and_no_port_whatever_the_configuration_says(params string[] settings)
+    public async Task In_memory_member_uses_no_files_or_ports_regardless_of_configuration(params string[] settings)
     {
         using var shop = Start(settings);
-        using var web = shop.CreateClient();
-        Assert.Equal("INV-2026-00001", await OrderAsync(web, "o-1"));
-        Assert.Equal("INV-2026-00002", await OrderAsync(web, "o-2"));
-        Assert.Equal("Healthy", await web.GetStringAsync(new Uri("/health", UriKind.Relative), Cancellation));
+        using var http = shop.CreateClient();
+        Assert.Equal("INV-2026-00001", await PlaceOrderAsync(http, "o-1"));
+        Assert.Equal("INV-2026-00002", await PlaceOrderAsync(http, "o-2"));
+        Assert.Equal("Healthy", await http.GetStringAsync(new Uri("/health", UriKind.Relative), CancellationToken));
         Assert.Equal(
             2,
             (
                 await shop
                     .Services.GetRequiredService<IOrdoClient>()
-                    .Sequence("invoices")
-                    .GetAsync(cancellationToken: Cancellation)
-            )!.Last
+                    .GetSequence("invoices")
+                    .GetAsync(cancellationToken: CancellationToken)
+            )!.LastId
         );
         Assert.Equal(["shop.db"], Directory.GetFileSystemEntries(_folder["shop"]).Select(Path.GetFileName));
     }
 
     [Fact]
-    public async Task Its_calls_fail_as_a_test_wants_it()
+    public async Task Injected_fault_fails_an_order_and_the_retry_gets_its_number()
     {
         using var shop = Start();
-        using var web = shop.CreateClient();
-        Assert.Equal("INV-2026-00001", await OrderAsync(web, "o-1"));
-        shop.Services.GetRequiredService<OrdoFaults>().LoseAnswers();
-        using var lost = await PostAsync(web, "o-2");
-        Assert.Equal(HttpStatusCode.ServiceUnavailable, lost.StatusCode);
-        Assert.Equal("INV-2026-00003", await OrderAsync(web, "o-3"));
-        Assert.Equal("INV-2026-00002", await OrderAsync(web, "o-2"));
+        using var http = shop.CreateClient();
+        Assert.Equal("INV-2026-00001", await PlaceOrderAsync(http, "o-1"));
+        shop.Services.GetRequiredService<OrdoFaults>().DropResponses();
+        using var failed = await PostOrderAsync(http, "o-2");
+        Assert.Equal(HttpStatusCode.ServiceUnavailable, failed.StatusCode);
+        Assert.Equal("INV-2026-00003", await PlaceOrderAsync(http, "o-3"));
+        Assert.Equal("INV-2026-00002", await PlaceOrderAsync(http, "o-2"));
     }
 
     [Fact]
-    public async Task The_year_turns_where_the_shop_is_and_an_order_keeps_its_number()
+    public async Task Year_changes_in_the_local_time_zone_and_an_order_retains_its_number()
     {
         using var shop = Start();
-        using var web = shop.CreateClient();
+        using var http = shop.CreateClient();
         _clock.SetUtcNow(new DateTimeOffset(2026, 12, 31, 21, 59, 0, TimeSpan.Zero));
-        Assert.Equal("INV-2026-00001", await OrderAsync(web, "o-1"));
+        Assert.Equal("INV-2026-00001", await PlaceOrderAsync(http, "o-1"));
         _clock.Advance(TimeSpan.FromMinutes(2));
-        Assert.Equal("INV-2027-00001", await OrderAsync(web, "o-2"));
-        Assert.Equal("INV-2026-00001", await OrderAsync(web, "o-1"));
-        Assert.Equal("INV-2027-00002", await OrderAsync(web, "o-3"));
+        Assert.Equal("INV-2027-00001", await PlaceOrderAsync(http, "o-2"));
+        Assert.Equal("INV-2026-00001", await PlaceOrderAsync(http, "o-1"));
+        Assert.Equal("INV-2027-00002", await PlaceOrderAsync(http, "o-3"));
     }
 
     public void Dispose() => _folder.Dispose();
 
     private WebApplicationFactory<Program> Start(params string[] settings) =>
-        new WebApplicationFactory<Program>().WithWebHostBuilder(web =>
+        new WebApplicationFactory<Program>().WithWebHostBuilder(http =>
         {
-            web.UseContentRoot(Directory.CreateDirectory(_folder["shop"]).FullName);
-            web.ConfigureLogging(logging => logging.ClearProviders()); // The console belongs to the test runner.
-            Array.ForEach(settings, setting => web.UseSetting(setting.Split('=')[0], setting.Split('=')[1]));
-            web.ConfigureTestServices(services => services.UseOrdoInMemory().AddSingleton<TimeProvider>(_clock));
+            http.UseContentRoot(Directory.CreateDirectory(_folder["shop"]).FullName);
+            http.ConfigureLogging(logging => logging.ClearProviders()); // The console belongs to the test runner.
+            Array.ForEach(settings, setting => http.UseSetting(setting.Split('=')[0], setting.Split('=')[1]));
+            http.ConfigureTestServices(services => services.UseOrdoInMemory().AddSingleton<TimeProvider>(_clock));
         });
 
-    private static Task<HttpResponseMessage> PostAsync(HttpClient web, string order) =>
-        web.PostAsJsonAsync(
+    private static Task<HttpResponseMessage> PostOrderAsync(HttpClient http, string orderId) =>
+        http.PostAsJsonAsync(
             "/orders",
             new
             {
-                id = order,
+                id = orderId,
                 customer = "Ada",
                 cents = 1250,
             },
-            Cancellation
+            CancellationToken
         );
 
-    private static async Task<string> OrderAsync(HttpClient web, string order)
+    private static async Task<string> PlaceOrderAsync(HttpClient http, string orderId)
     {
-        using var answer = await PostAsync(web, order);
-        var text = await answer.Content.ReadAsStringAsync(Cancellation);
-        Assert.True(answer.IsSuccessStatusCode, text);
+        using var response = await PostOrderAsync(http, orderId);
+        var text = await response.Content.ReadAsStringAsync(CancellationToken);
+        Assert.True(response.IsSuccessStatusCode, text);
         return (string)JsonNode.Parse(text)!["number"]!;
     }
 }

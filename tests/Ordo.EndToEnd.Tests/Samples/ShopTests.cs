@@ -8,114 +8,117 @@ namespace Ordo.Samples.Tests;
 /// <summary>The shop as a process: its invoices have no gap, whatever becomes of its transactions.</summary>
 public sealed class ShopTests : IDisposable
 {
-    private const string RefuseInvoices =
+    private const string FailInsertsTriggerSql =
         "CREATE TRIGGER refuse BEFORE INSERT ON documents BEGIN SELECT RAISE(ABORT, 'no paper'); END";
 
     private readonly TemporaryFolder _folder = new();
 
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+    private static CancellationToken CancellationToken => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Orders_get_the_next_invoice_and_the_same_order_gets_the_same_one()
+    public async Task Orders_get_consecutive_invoices_and_a_retry_gets_the_same_one()
     {
         await using var shop = Start();
-        using var web = await shop.WebAsync();
-        var first = await OrderAsync(web, "o-1");
+        using var http = await shop.CreateHttpClientAsync();
+        var first = await PlaceOrderAsync(http, "o-1");
         Assert.Equal(
-            (Invoice(1), "o-1", "Ada", 1250, null),
+            (FormatNumber(1), "o-1", "Ada", 1250, null),
             (first.Number, first.OrderId, first.Customer, first.Cents, first.TakesBack)
         );
-        Assert.Equal(Invoice(2), (await OrderAsync(web, "o-2")).Number);
-        Assert.Equal(first, await OrderAsync(web, "o-1"));
-        Assert.Equal(["o-1", "o-2"], (await BookAsync(web)).Select(invoice => invoice.OrderId));
+        Assert.Equal(FormatNumber(2), (await PlaceOrderAsync(http, "o-2")).Number);
+        Assert.Equal(first, await PlaceOrderAsync(http, "o-1"));
+        Assert.Equal(["o-1", "o-2"], (await ListDocumentsAsync(http)).Select(invoice => invoice.OrderId));
         Assert.Contains(
             "<title>Shop</title>",
-            await web.GetStringAsync(new Uri("/", UriKind.Relative), Cancellation),
+            await http.GetStringAsync(new Uri("/", UriKind.Relative), CancellationToken),
             StringComparison.Ordinal
         );
-        Assert.Equal("Healthy", await web.GetStringAsync(new Uri("/health", UriKind.Relative), Cancellation));
-        using var wrong = await PostAsync(web, "o 1");
-        Assert.Equal(HttpStatusCode.BadRequest, wrong.StatusCode);
+        Assert.Equal("Healthy", await http.GetStringAsync(new Uri("/health", UriKind.Relative), CancellationToken));
+        using var invalid = await PostOrderAsync(http, "o 1");
+        Assert.Equal(HttpStatusCode.BadRequest, invalid.StatusCode);
         Assert.Equal(0, await shop.StopAsync());
     }
 
     [Fact]
-    public async Task An_order_whose_transaction_rolled_back_gets_its_number_when_it_is_sent_again_and_there_is_no_gap()
+    public async Task Retry_after_a_rolled_back_transaction_leaves_no_gap()
     {
         await using var shop = Start();
-        using var web = await shop.WebAsync();
-        Assert.Equal(Invoice(1), (await OrderAsync(web, "o-1")).Number);
-        Execute(RefuseInvoices);
-        using (var failed = await PostAsync(web, "o-2"))
+        using var http = await shop.CreateHttpClientAsync();
+        Assert.Equal(FormatNumber(1), (await PlaceOrderAsync(http, "o-1")).Number);
+        ExecuteSql(FailInsertsTriggerSql);
+        using (var failed = await PostOrderAsync(http, "o-2"))
         {
             Assert.Equal(HttpStatusCode.ServiceUnavailable, failed.StatusCode);
         }
 
-        Assert.Single(await BookAsync(web));
-        Execute("DROP TRIGGER refuse");
-        Assert.Equal(Invoice(3), (await OrderAsync(web, "o-3")).Number); // 2 belongs to the order that failed, whoever comes meanwhile.
-        Assert.Equal(Invoice(2), (await OrderAsync(web, "o-2")).Number);
+        Assert.Single(await ListDocumentsAsync(http));
+        ExecuteSql("DROP TRIGGER refuse");
+        Assert.Equal(FormatNumber(3), (await PlaceOrderAsync(http, "o-3")).Number); // 2 belongs to the order that failed, whoever comes meanwhile.
+        Assert.Equal(FormatNumber(2), (await PlaceOrderAsync(http, "o-2")).Number);
         Assert.Equal(
-            [Invoice(1), Invoice(2), Invoice(3)],
-            (await BookAsync(web)).Select(invoice => invoice.Number).Order()
+            [FormatNumber(1), FormatNumber(2), FormatNumber(3)],
+            (await ListDocumentsAsync(http)).Select(invoice => invoice.Number).Order()
         );
     }
 
     [Fact]
-    public async Task An_order_given_up_leaves_a_void_number_with_its_reason_and_an_invoice_is_taken_back_by_a_credit_note()
+    public async Task Cancellation_voids_an_unused_number_or_issues_a_credit_note()
     {
-        var port = FreePorts.Tcp();
-        await using var cluster = RunningSample.Start(
+        var port = FreePorts.AllocateTcp();
+        await using var cluster = SampleProcess.Start(
             "Worker",
             _folder["cluster"],
             "--Every",
             "1.00:00:00",
             $"--Ordo:apiPort={port}"
         );
-        await cluster.LineAsync("ticket 1");
+        await cluster.WaitForLineAsync("ticket 1");
         await using var shop = Start($"--Ordo:Endpoints:0=127.0.0.1:{port}");
-        using var web = await shop.WebAsync();
-        Execute(RefuseInvoices);
-        (await PostAsync(web, "o-1")).Dispose();
-        Execute("DROP TRIGGER refuse");
-        Assert.Equal(Invoice(2), (await OrderAsync(web, "o-2")).Number);
-        for (var times = 0; times < 2; times++)
+        using var http = await shop.CreateHttpClientAsync();
+        ExecuteSql(FailInsertsTriggerSql);
+        (await PostOrderAsync(http, "o-1")).Dispose();
+        ExecuteSql("DROP TRIGGER refuse");
+        Assert.Equal(FormatNumber(2), (await PlaceOrderAsync(http, "o-2")).Number);
+        for (var i = 0; i < 2; i++)
         {
-            using var givenUp = await CancelAsync(web, "o-1");
-            Assert.Equal(HttpStatusCode.NoContent, givenUp.StatusCode);
-            using var takenBack = await CancelAsync(web, "o-2");
-            var credit = await DocumentOf(takenBack);
-            Assert.Equal((Invoice(1, "CN"), Invoice(2), -1250), (credit.Number, credit.TakesBack, credit.Cents));
+            using var abandoned = await CancelOrderAsync(http, "o-1");
+            Assert.Equal(HttpStatusCode.NoContent, abandoned.StatusCode);
+            using var reversed = await CancelOrderAsync(http, "o-2");
+            var credit = await ReadDocumentAsync(reversed);
+            Assert.Equal(
+                (FormatNumber(1, "CN"), FormatNumber(2), -1250),
+                (credit.Number, credit.TakesBack, credit.Cents)
+            );
         }
 
-        using var again = await PostAsync(web, "o-1");
-        Assert.Equal(HttpStatusCode.Conflict, again.StatusCode); // An order that was given up is not placed by sending it again.
-        Assert.Equal(Invoice(3), (await OrderAsync(web, "o-3")).Number);
+        using var retry = await PostOrderAsync(http, "o-1");
+        Assert.Equal(HttpStatusCode.Conflict, retry.StatusCode); // An order that was given up is not placed by sending it again.
+        Assert.Equal(FormatNumber(3), (await PlaceOrderAsync(http, "o-3")).Number);
         Assert.Equal(
-            [Invoice(2), Invoice(1, "CN"), Invoice(3)],
-            (await BookAsync(web)).Select(document => document.Number)
+            [FormatNumber(2), FormatNumber(1, "CN"), FormatNumber(3)],
+            (await ListDocumentsAsync(http)).Select(document => document.Number)
         );
 
         using var api = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{port}") };
         var register = await api.GetStringAsync(
-            new Uri($"/v1/sequences/invoices/register?number={Invoice(1)}", UriKind.Relative),
-            Cancellation
+            new Uri($"/v1/sequences/invoices/register?number={FormatNumber(1)}", UriKind.Relative),
+            CancellationToken
         );
         Assert.Contains("\"reason\":\"order o-1: no answer\"", register, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task Numbers_that_are_used_up_are_no_reason_to_send_the_order_again()
+    public async Task Exhausted_sequence_returns_a_conflict_without_a_retry_hint()
     {
-        var port = FreePorts.Tcp();
-        await using var cluster = RunningSample.Start(
+        var port = FreePorts.AllocateTcp();
+        await using var cluster = SampleProcess.Start(
             "Worker",
             _folder["cluster"],
             "--Every",
             "1.00:00:00",
             $"--Ordo:apiPort={port}"
         );
-        await cluster.LineAsync("ticket 1");
+        await cluster.WaitForLineAsync("ticket 1");
         using var api = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{port}") };
         using var created = await api.PutAsJsonAsync(
             new Uri("/v1/sequences/invoices", UriKind.Relative),
@@ -126,100 +129,104 @@ public sealed class ShopTests : IDisposable
                 chronological = true,
                 starts = new Dictionary<string, long> { [$"{DateTime.Now.Year}"] = long.MaxValue - 1 },
             },
-            Cancellation
+            CancellationToken
         );
         created.EnsureSuccessStatusCode();
         await using var shop = Start($"--Ordo:Endpoints:0=127.0.0.1:{port}");
-        using var web = await shop.WebAsync();
-        Assert.Equal(Invoice(long.MaxValue - 1), (await OrderAsync(web, "o-1")).Number);
-        using var refused = await PostAsync(web, "o-2");
-        Assert.Equal(HttpStatusCode.Conflict, refused.StatusCode);
-        Assert.DoesNotContain("again", await refused.Content.ReadAsStringAsync(Cancellation), StringComparison.Ordinal);
+        using var http = await shop.CreateHttpClientAsync();
+        Assert.Equal(FormatNumber(long.MaxValue - 1), (await PlaceOrderAsync(http, "o-1")).Number);
+        using var rejected = await PostOrderAsync(http, "o-2");
+        Assert.Equal(HttpStatusCode.Conflict, rejected.StatusCode);
+        Assert.DoesNotContain(
+            "again",
+            await rejected.Content.ReadAsStringAsync(CancellationToken),
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
-    public async Task After_a_crash_the_shop_goes_on_where_it_was()
+    public async Task Numbering_resumes_after_a_crash()
     {
         await using (var shop = Start())
         {
-            using var web = await shop.WebAsync();
-            Execute(RefuseInvoices);
-            (await PostAsync(web, "o-1")).Dispose();
+            using var http = await shop.CreateHttpClientAsync();
+            ExecuteSql(FailInsertsTriggerSql);
+            (await PostOrderAsync(http, "o-1")).Dispose();
             await shop.KillAsync();
         }
 
-        Execute("DROP TRIGGER refuse");
-        await using var again = Start();
-        using var there = await again.WebAsync();
-        Assert.Equal(Invoice(2), (await OrderAsync(there, "o-2")).Number);
-        Assert.Equal(Invoice(1), (await OrderAsync(there, "o-1")).Number);
+        ExecuteSql("DROP TRIGGER refuse");
+        await using var restarted = Start();
+        using var restartedHttp = await restarted.CreateHttpClientAsync();
+        Assert.Equal(FormatNumber(2), (await PlaceOrderAsync(restartedHttp, "o-2")).Number);
+        Assert.Equal(FormatNumber(1), (await PlaceOrderAsync(restartedHttp, "o-1")).Number);
     }
 
     [Fact]
-    public async Task With_a_cluster_named_it_takes_its_numbers_there()
+    public async Task Uses_an_external_cluster_when_endpoints_are_configured()
     {
-        var port = FreePorts.Tcp();
-        await using var cluster = RunningSample.Start(
+        var port = FreePorts.AllocateTcp();
+        await using var cluster = SampleProcess.Start(
             "Worker",
             _folder["cluster"],
             "--Every",
             "1.00:00:00",
             $"--Ordo:apiPort={port}"
         );
-        await cluster.LineAsync("ticket 1");
+        await cluster.WaitForLineAsync("ticket 1");
         await using var shop = Start($"--Ordo:Endpoints:0=127.0.0.1:{port}");
-        using var web = await shop.WebAsync();
-        Assert.Equal(Invoice(1), (await OrderAsync(web, "o-1")).Number);
-        Assert.Equal(Invoice(1), (await OrderAsync(web, "o-1")).Number);
-        Assert.Equal(Invoice(2), (await OrderAsync(web, "o-2")).Number);
+        using var http = await shop.CreateHttpClientAsync();
+        Assert.Equal(FormatNumber(1), (await PlaceOrderAsync(http, "o-1")).Number);
+        Assert.Equal(FormatNumber(1), (await PlaceOrderAsync(http, "o-1")).Number);
+        Assert.Equal(FormatNumber(2), (await PlaceOrderAsync(http, "o-2")).Number);
         Assert.False(Directory.Exists(Path.Combine(_folder["shop"], "ordo-data")));
     }
 
     public void Dispose() => _folder.Dispose();
 
-    private RunningSample Start(params string[] arguments) =>
-        RunningSample.Start("Shop", _folder["shop"], ["--urls", "http://127.0.0.1:0", .. arguments]);
+    private SampleProcess Start(params string[] arguments) =>
+        SampleProcess.Start("Shop", _folder["shop"], ["--urls", "http://127.0.0.1:0", .. arguments]);
 
-    private static Task<HttpResponseMessage> PostAsync(HttpClient web, string order) =>
-        web.PostAsJsonAsync(
+    private static Task<HttpResponseMessage> PostOrderAsync(HttpClient http, string orderId) =>
+        http.PostAsJsonAsync(
             "/orders",
             new
             {
-                id = order,
+                id = orderId,
                 customer = "Ada",
                 cents = 1250,
             },
-            Cancellation
+            CancellationToken
         );
 
-    private static async Task<Document> OrderAsync(HttpClient web, string order)
+    private static async Task<Document> PlaceOrderAsync(HttpClient http, string orderId)
     {
-        using var answer = await PostAsync(web, order);
-        return await DocumentOf(answer);
+        using var response = await PostOrderAsync(http, orderId);
+        return await ReadDocumentAsync(response);
     }
 
-    private static Task<HttpResponseMessage> CancelAsync(HttpClient web, string order) =>
-        web.PostAsync(
-            new Uri($"/orders/{order}/cancel?reason=no+answer", UriKind.Relative),
+    private static Task<HttpResponseMessage> CancelOrderAsync(HttpClient http, string orderId) =>
+        http.PostAsync(
+            new Uri($"/orders/{orderId}/cancel?reason=no+answer", UriKind.Relative),
             content: null,
-            Cancellation
+            CancellationToken
         );
 
     /// <summary>A number of this year, which is that of the machine's time zone.</summary>
-    private static string Invoice(long id, string kind = "INV") => $"{kind}-{DateTime.Now.Year}-{id:00000}";
+    private static string FormatNumber(long id, string kind = "INV") => $"{kind}-{DateTime.Now.Year}-{id:00000}";
 
-    private static async Task<Document> DocumentOf(HttpResponseMessage answer)
+    private static async Task<Document> ReadDocumentAsync(HttpResponseMessage response)
     {
-        var text = await answer.Content.ReadAsStringAsync(Cancellation);
-        Assert.True(answer.IsSuccessStatusCode, text);
+        var text = await response.Content.ReadAsStringAsync(CancellationToken);
+        Assert.True(response.IsSuccessStatusCode, text);
         return JsonSerializer.Deserialize<Document>(text, JsonSerializerOptions.Web)!;
     }
 
-    private static async Task<IReadOnlyList<Document>> BookAsync(HttpClient web) =>
-        (await web.GetFromJsonAsync<List<Document>>("/documents", Cancellation))!;
+    private static async Task<IReadOnlyList<Document>> ListDocumentsAsync(HttpClient http) =>
+        (await http.GetFromJsonAsync<List<Document>>("/documents", CancellationToken))!;
 
     /// <summary>Changes the shop's database behind its back, as a fault does.</summary>
-    private void Execute(string sql)
+    private void ExecuteSql(string sql)
     {
         using var connection = new SqliteConnection($"Data Source={Path.Combine(_folder["shop"], "shop.db")}");
         connection.Open();

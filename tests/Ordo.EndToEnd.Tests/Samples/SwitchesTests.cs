@@ -6,28 +6,28 @@ namespace Ordo.Samples.Tests;
 public sealed class SwitchesTests : IDisposable
 {
     private readonly TemporaryFolder _folder = new();
-    private readonly int _ports = FreePorts.Range(6);
+    private readonly int _basePort = FreePorts.AllocateRange(6);
 
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+    private static CancellationToken CancellationToken => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task A_switch_is_the_same_everywhere_also_after_a_kill_and_a_restart_of_all()
+    public async Task Switch_is_replicated_and_survives_a_kill_and_a_full_restart()
     {
         var programs = Enumerable.Range(1, 3).Select(Start).ToArray();
-        var webs = await WebsAsync(programs);
-        Assert.Equal("false", await SwitchAsync(webs[0], "dark-mode", on: true));
-        await SeenAsync(webs, "true");
+        var clients = await CreateHttpClientsAsync(programs);
+        Assert.Equal("false", await SetSwitchAsync(clients[0], "dark-mode", on: true));
+        await WaitForValueAsync(clients, "true");
 
         await programs[0].KillAsync();
-        Assert.Equal("true", await SwitchAsync(webs[1], "dark-mode", on: true)); // What it was before, as every program knows it.
-        Assert.Equal("true", await SwitchAsync(webs[2], "dark-mode", on: false));
+        Assert.Equal("true", await SetSwitchAsync(clients[1], "dark-mode", on: true)); // What it was before, as every program knows it.
+        Assert.Equal("true", await SetSwitchAsync(clients[2], "dark-mode", on: false));
         await Task.WhenAll(programs[1..].Select(program => program.KillAsync()));
 
-        var again = Enumerable.Range(1, 3).Select(Start).ToArray();
-        webs = await WebsAsync(again);
-        await SeenAsync(webs, "false");
-        Assert.Equal("false", await SwitchAsync(webs[0], "dark-mode", on: true));
-        foreach (var program in programs.Concat(again))
+        var restarted = Enumerable.Range(1, 3).Select(Start).ToArray();
+        clients = await CreateHttpClientsAsync(restarted);
+        await WaitForValueAsync(clients, "false");
+        Assert.Equal("false", await SetSwitchAsync(clients[0], "dark-mode", on: true));
+        foreach (var program in programs.Concat(restarted))
         {
             await program.DisposeAsync();
         }
@@ -35,54 +35,56 @@ public sealed class SwitchesTests : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    private RunningSample Start(int member) =>
-        RunningSample.Start(
+    private SampleProcess Start(int member) =>
+        SampleProcess.Start(
             "Switches",
             _folder[$"{member}"],
             [
                 $"--Ordo:member={member}",
                 "--urls",
-                $"http://127.0.0.1:{_ports + 2 + member}",
+                $"http://127.0.0.1:{_basePort + 2 + member}",
                 .. Enumerable
                     .Range(0, 3)
-                    .SelectMany(place =>
+                    .SelectMany(index =>
                         new[]
                         {
-                            $"--Ordo:cluster:members:{place}:id={place + 1}",
-                            $"--Ordo:cluster:members:{place}:address=127.0.0.1",
-                            $"--Ordo:cluster:members:{place}:peerPort={_ports + place}",
+                            $"--Ordo:cluster:members:{index}:id={index + 1}",
+                            $"--Ordo:cluster:members:{index}:address=127.0.0.1",
+                            $"--Ordo:cluster:members:{index}:peerPort={_basePort + index}",
                         }
                     ),
             ]
         );
 
-    private async Task<HttpClient[]> WebsAsync(RunningSample[] programs)
+    private async Task<HttpClient[]> CreateHttpClientsAsync(SampleProcess[] programs)
     {
-        await Task.WhenAll(programs.Select(program => program.LineAsync("Application started")));
+        await Task.WhenAll(programs.Select(program => program.WaitForLineAsync("Application started")));
         return
         [
             .. Enumerable
-                .Range(_ports + 3, 3)
+                .Range(_basePort + 3, 3)
                 .Select(port => new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{port}") }),
         ];
     }
 
-    private static async Task<string> SwitchAsync(HttpClient web, string name, bool on)
+    private static async Task<string> SetSwitchAsync(HttpClient http, string name, bool on)
     {
-        using var answer = await web.PutAsync(
+        using var response = await http.PutAsync(
             new Uri($"/switches/{name}?on={on}", UriKind.Relative),
             content: null,
-            Cancellation
+            CancellationToken
         );
-        return await answer.EnsureSuccessStatusCode().Content.ReadAsStringAsync(Cancellation);
+        return await response.EnsureSuccessStatusCode().Content.ReadAsStringAsync(CancellationToken);
     }
 
-    private static Task SeenAsync(HttpClient[] webs, string value) =>
-        Until.TrueAsync($"every program has {value}", async () =>
+    private static Task WaitForValueAsync(HttpClient[] clients, string value) =>
+        Eventually.TrueAsync($"every program has {value}", async () =>
         {
-            var seen = await Task.WhenAll(
-                webs.Select(web => web.GetStringAsync(new Uri("/switches/dark-mode", UriKind.Relative), Cancellation))
+            var values = await Task.WhenAll(
+                clients.Select(http =>
+                    http.GetStringAsync(new Uri("/switches/dark-mode", UriKind.Relative), CancellationToken)
+                )
             );
-            return seen.All(each => each == value);
+            return values.All(actual => actual == value);
         });
 }

@@ -5,18 +5,18 @@ using Ordo.Protocol.V1;
 using Ordo.Server.Embedded;
 using Ordo.Server.Options;
 using Ordo.Server.Tests.Hosting;
-using Cluster = Ordo.Server.Tests.Hosting.Cluster;
 
 namespace Ordo.Server.Tests.Access;
 
 /// <summary>Requests as a browser sends them for a foreign page, and the requests that must keep working.</summary>
-public sealed class BrowserGuardTests(BrowserGuardTests.Member member) : IClassFixture<BrowserGuardTests.Member>
+public sealed class BrowserGuardTests(BrowserGuardTests.MemberFixture member)
+    : IClassFixture<BrowserGuardTests.MemberFixture>
 {
-    private const string Token = "the-token-of-the-first-admin";
+    private const string AdminToken = "the-token-of-the-first-admin";
     private const string AllowedOrigin = "https://app.example";
-    private const string Browser = "User-Agent: Mozilla/5.0 (X11; Linux x86_64) Gecko/20100101 Firefox/140.0";
+    private const string BrowserUserAgent = "User-Agent: Mozilla/5.0 (X11; Linux x86_64) Gecko/20100101 Firefox/140.0";
 
-    private readonly Api _api = member.Api;
+    private readonly TestApiClient _api = member.Api;
 
     [Theory]
     [InlineData("Origin: http://evil.example")]
@@ -28,16 +28,16 @@ public sealed class BrowserGuardTests(BrowserGuardTests.Member member) : IClassF
     [InlineData("Sec-Fetch-Site: same-site")]
     [InlineData("Host: ordo.example|Origin: https://ordo.example|Sec-Fetch-Site: cross-site")]
     [InlineData("Referer: http://evil.example/")]
-    [InlineData(Browser)]
+    [InlineData(BrowserUserAgent)]
     public async Task A_cross_origin_write_is_rejected_and_has_no_effect(string headers)
     {
         var sequence = $"/v1/sequences/{Guid.NewGuid()}";
 
         var response = await SendAsync("POST", $"{sequence}/next", headers);
 
-        Assert.Equal((HttpStatusCode.Forbidden, "cross-origin"), (response.Status, response.Code));
+        Assert.Equal((HttpStatusCode.Forbidden, "cross-origin"), (response.Status, response.ErrorCode));
         Assert.Contains("http:allowedOrigins", response.Text, StringComparison.Ordinal);
-        Assert.Null(response.Header("Access-Control-Allow-Origin"));
+        Assert.Null(response.GetHeader("Access-Control-Allow-Origin"));
         Assert.Equal(HttpStatusCode.NotFound, (await _api.GetAsync(sequence)).Status);
     }
 
@@ -45,9 +45,9 @@ public sealed class BrowserGuardTests(BrowserGuardTests.Member member) : IClassF
     [InlineData("GET", "as", "Sec-Fetch-Site: cross-site|Sec-Fetch-Mode: no-cors")]
     [InlineData("GET", "as", "Sec-Fetch-Site: cross-site|Sec-Fetch-Mode: navigate")]
     [InlineData("GET", "as", "Sec-Fetch-Site: none")] // A link in an email that redirects here.
-    [InlineData("GET", "as", "Host: 0.0.0.0:7410|" + Browser)] // No Sec-Fetch-Site, because this is not localhost.
-    [InlineData("HEAD", "AS", Browser)]
-    public async Task A_foreign_page_cannot_move_a_consumer(string method, string parameter, string headers)
+    [InlineData("GET", "as", "Host: 0.0.0.0:7410|" + BrowserUserAgent)] // No Sec-Fetch-Site, because this is not localhost.
+    [InlineData("HEAD", "AS", BrowserUserAgent)]
+    public async Task A_cross_origin_page_cannot_move_a_consumer_offset(string method, string parameter, string headers)
     {
         var topic = $"/v1/topics/{Guid.NewGuid()}";
         await _api.SendAsync("POST", $"{topic}/messages", "one");
@@ -70,7 +70,7 @@ public sealed class BrowserGuardTests(BrowserGuardTests.Member member) : IClassF
         foreach (var path in new[] { "/", "/metrics", "/v1/cluster/backup" })
         {
             var response = await SendAsync("GET", path, $"Host: {host}|Sec-Fetch-Site: same-origin");
-            Assert.Equal((HttpStatusCode.Forbidden, "host-not-allowed"), (response.Status, response.Code));
+            Assert.Equal((HttpStatusCode.Forbidden, "host-not-allowed"), (response.Status, response.ErrorCode));
             Assert.Contains("http:allowedHosts", response.Text, StringComparison.Ordinal);
         }
     }
@@ -109,12 +109,12 @@ public sealed class BrowserGuardTests(BrowserGuardTests.Member member) : IClassF
     [InlineData("/", "Sec-Fetch-Site: cross-site|Sec-Fetch-Mode: navigate")]
     [InlineData("/registers", "Sec-Fetch-Site: same-site|Sec-Fetch-Mode: navigate")]
     [InlineData("/v1/cluster", "Sec-Fetch-Site: none")]
-    [InlineData("/v1/cluster", "Host: 10.1.2.3|" + Browser)]
-    public async Task Links_to_the_pages_and_typed_addresses_work(string path, string headers) =>
+    [InlineData("/v1/cluster", "Host: 10.1.2.3|" + BrowserUserAgent)]
+    public async Task Allows_links_to_pages_and_direct_navigation(string path, string headers) =>
         Assert.Equal(HttpStatusCode.OK, (await SendAsync("GET", path, headers)).Status);
 
     [Fact]
-    public async Task A_gRPC_client_may_use_any_name()
+    public async Task A_gRPC_client_may_use_any_host_name()
     {
         using var http = new HttpClient { DefaultRequestHeaders = { Host = "any.example" } };
         using var channel = GrpcChannel.ForAddress(_api.Address, new GrpcChannelOptions { HttpClient = http });
@@ -128,14 +128,14 @@ public sealed class BrowserGuardTests(BrowserGuardTests.Member member) : IClassF
     }
 
     [Fact]
-    public async Task An_allowed_origin_passes_the_preflight_without_a_token_and_can_read_errors()
+    public async Task Allowed_origin_passes_preflight_without_a_token_and_can_read_errors()
     {
-        await using var cluster = new Cluster(1)
+        await using var cluster = new TestCluster(1)
         {
-            With = options => options with { AllowedOrigins = AllowedOrigin, FirstAdmin = Token },
+            ConfigureOptions = options => options with { AllowedOrigins = AllowedOrigin, FirstAdminToken = AdminToken },
         };
         await cluster.StartAsync(1);
-        var api = cluster.Api(1);
+        var api = cluster.CreateClient(1);
         const string path = "/v1/sequences/a/next";
         (string, string)[] preflight =
         [
@@ -147,13 +147,13 @@ public sealed class BrowserGuardTests(BrowserGuardTests.Member member) : IClassF
         var foreign = await api.SendAsync("OPTIONS", path, headers: [("Origin", "https://evil.example"), .. preflight]);
         var anonymous = await api.PostAsync(path, ("Origin", AllowedOrigin));
 
-        Assert.Equal((HttpStatusCode.NoContent, AllowedOrigin), Cors(allowed));
-        Assert.Equal("authorization", allowed.Header("Access-Control-Allow-Headers"));
-        Assert.Equal((HttpStatusCode.Forbidden, null), Cors(foreign));
-        Assert.Equal((HttpStatusCode.Unauthorized, AllowedOrigin), Cors(anonymous));
+        Assert.Equal((HttpStatusCode.NoContent, AllowedOrigin), GetCorsResult(allowed));
+        Assert.Equal("authorization", allowed.GetHeader("Access-Control-Allow-Headers"));
+        Assert.Equal((HttpStatusCode.Forbidden, null), GetCorsResult(foreign));
+        Assert.Equal((HttpStatusCode.Unauthorized, AllowedOrigin), GetCorsResult(anonymous));
 
-        static (HttpStatusCode, string?) Cors(Answer response) =>
-            (response.Status, response.Header("Access-Control-Allow-Origin"));
+        static (HttpStatusCode, string?) GetCorsResult(TestResponse response) =>
+            (response.Status, response.GetHeader("Access-Control-Allow-Origin"));
     }
 
     [Theory]
@@ -164,26 +164,26 @@ public sealed class BrowserGuardTests(BrowserGuardTests.Member member) : IClassF
     [InlineData("http:allowedOrigins", "app.example")]
     [InlineData("http:allowedOrigins", "https://app.example/")]
     [InlineData("http:allowedOrigins", "https://app.example:443")]
-    public void An_entry_that_is_unsafe_or_could_never_match_is_a_configuration_error(string key, string value)
+    public void Rejects_unsafe_or_unmatchable_allowed_hosts_and_origins(string key, string value)
     {
         var section = new ConfigurationBuilder().AddInMemoryCollection([new(key, value)]).Build();
-        var error = Assert.Throws<ConfigurationException>(() => MemberSection.Read(section));
+        var error = Assert.Throws<ConfigurationException>(() => EmbeddedOptionsLoader.Read(section));
         Assert.Contains($"{key} is '{value}'", error.Message, StringComparison.Ordinal);
     }
 
     /// <summary>Sends a request with headers that are written as "Name: value|Name: value".</summary>
-    private Task<Answer> SendAsync(string method, string path, string headers)
+    private Task<TestResponse> SendAsync(string method, string path, string headers)
     {
         var pairs = headers.Split('|').Select(header => header.Split(": ", 2)).Select(parts => (parts[0], parts[1]));
         return _api.SendAsync(method, path, headers: [.. pairs]);
     }
 
     /// <summary>A member without users that listens on a real port.</summary>
-    public sealed class Member : IAsyncLifetime
+    public sealed class MemberFixture : IAsyncLifetime
     {
-        private readonly Cluster _cluster = new(1)
+        private readonly TestCluster _cluster = new(1)
         {
-            With = options =>
+            ConfigureOptions = options =>
                 options with
                 {
                     AllowedHosts = "ordo.example, *.internal.example",
@@ -191,12 +191,12 @@ public sealed class BrowserGuardTests(BrowserGuardTests.Member member) : IClassF
                 },
         };
 
-        internal Api Api { get; private set; } = null!;
+        internal TestApiClient Api { get; private set; } = null!;
 
         public async ValueTask InitializeAsync()
         {
             await _cluster.StartAsync(1);
-            Api = _cluster.Api(1);
+            Api = _cluster.CreateClient(1);
         }
 
         public ValueTask DisposeAsync() => _cluster.DisposeAsync();

@@ -2,60 +2,60 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using Ordo.Server.Tests.Hosting;
-using static Ordo.Server.Tests.Access.Users;
+using static Ordo.Server.Tests.Access.TestUsers;
 
 namespace Ordo.Server.Tests.Access;
 
 public sealed class RevocationTests
 {
-    private const string Messages = "/v1/topics/news/messages";
+    private const string MessagesPath = "/v1/topics/news/messages";
 
     [Fact]
-    public async Task A_long_poll_does_not_return_a_message_published_after_its_user_was_revoked()
+    public async Task Long_poll_returns_no_message_published_after_its_user_was_revoked()
     {
-        await using var cluster = new Cluster(1);
+        await using var cluster = new TestCluster(1);
         await cluster.StartAsync(1);
-        var api = cluster.Api(1);
-        var admin = await GrantAsync(api, "root", "admin");
-        var reader = await GrantAsync(api, "reader", "read", admin);
-        await api.SendAsync("POST", Messages, "before", "text/plain", admin);
+        var api = cluster.CreateClient(1);
+        var admin = await CreateUserAsync(api, "root", "admin");
+        var reader = await CreateUserAsync(api, "reader", "read", admin);
+        await api.SendAsync("POST", MessagesPath, "before", "text/plain", admin);
 
         // The poll stores the consumer's offset before it waits, which shows that it has been admitted.
-        var cursor = (await api.SendAsync("GET", Messages, headers: reader)).Json["cursor"];
-        var poll = api.SendAsync("GET", $"{Messages}?as=mailer&from={cursor}&wait=5m", headers: reader);
-        await Until.TrueAsync("the poll is admitted", async () =>
+        var cursor = (await api.SendAsync("GET", MessagesPath, headers: reader)).Json["cursor"];
+        var poll = api.SendAsync("GET", $"{MessagesPath}?as=mailer&from={cursor}&wait=5m", headers: reader);
+        await Eventually.TrueAsync("the poll is admitted", async () =>
             (await api.SendAsync("GET", "/v1/topics/news", headers: admin)).Text.Contains(
                 "mailer",
                 StringComparison.Ordinal
             )
         );
         await api.DeleteAsync("/v1/access/reader", admin);
-        await api.SendAsync("POST", Messages, "after", "text/plain", admin);
+        await api.SendAsync("POST", MessagesPath, "after", "text/plain", admin);
 
         Assert.Equal(HttpStatusCode.Unauthorized, (await poll).Status);
     }
 
     [Fact]
-    public async Task A_member_that_missed_a_revocation_serves_nothing_to_that_user_without_a_quorum()
+    public async Task Isolated_member_that_missed_a_revocation_does_not_serve_the_user()
     {
-        await using var cluster = new Cluster(3);
-        var (admin, fired) = await StartWithTwoAdminsAsync(cluster);
+        await using var cluster = new TestCluster(3);
+        var (admin, revoked) = await StartWithTwoAdminsAsync(cluster);
         await cluster.StopAsync(3);
-        await Until.TrueAsync("the user is revoked", async () =>
-            (await cluster.Api(1).DeleteAsync("/v1/access/fired", admin)).Status
+        await Eventually.TrueAsync("the user is revoked", async () =>
+            (await cluster.CreateClient(1).DeleteAsync("/v1/access/fired", admin)).Status
                 is HttpStatusCode.NoContent
                     or HttpStatusCode.NotFound
         );
         await cluster.StopAsync(1);
         await cluster.StopAsync(2);
 
-        cluster.With = options => options with { Deadline = TimeSpan.FromMilliseconds(100) };
+        cluster.ConfigureOptions = options => options with { RequestDeadline = TimeSpan.FromMilliseconds(100) };
         await cluster.StartAsync(3);
 
-        var api = cluster.Api(3);
+        var api = cluster.CreateClient(3);
 
         // The status needs no quorum, but it does need a user.
-        await Until.TrueAsync("the status is served", async () =>
+        await Eventually.TrueAsync("the status is served", async () =>
             (await api.SendAsync("GET", "/v1/cluster", headers: admin)).Status == HttpStatusCode.OK
         );
         Assert.Equal(HttpStatusCode.Unauthorized, (await api.GetAsync("/v1/cluster")).Status);
@@ -70,7 +70,10 @@ public sealed class RevocationTests
         ];
         foreach (var (method, path) in requests)
         {
-            Assert.Equal(HttpStatusCode.ServiceUnavailable, (await api.SendAsync(method, path, headers: fired)).Status);
+            Assert.Equal(
+                HttpStatusCode.ServiceUnavailable,
+                (await api.SendAsync(method, path, headers: revoked)).Status
+            );
         }
     }
 
@@ -81,18 +84,18 @@ public sealed class RevocationTests
     [InlineData("POST /v1/cluster/transfer-leader", """{"to":1}""")]
     public async Task A_request_whose_body_arrives_after_the_revocation_is_rejected(string request, string body)
     {
-        await using var cluster = new Cluster(1);
-        var (admin, fired) = await StartWithTwoAdminsAsync(cluster);
-        var api = cluster.Api(1);
+        await using var cluster = new TestCluster(1);
+        var (admin, revoked) = await StartWithTwoAdminsAsync(cluster);
+        var api = cluster.CreateClient(1);
         var cancellation = TestContext.Current.CancellationToken;
-        await api.SendAsync("POST", Messages, "first", "text/plain", admin);
+        await api.SendAsync("POST", MessagesPath, "first", "text/plain", admin);
         using var client = new TcpClient();
         await client.ConnectAsync(api.Address.Host, api.Address.Port, cancellation);
         using var response = new StreamReader(client.GetStream());
 
         // The server sends "100 Continue" when the endpoint starts to read, which shows that it has been admitted.
         var head =
-            $"{request} HTTP/1.1\r\nHost: localhost\r\nAuthorization: {fired.Item2}\r\nExpect: 100-continue\r\n"
+            $"{request} HTTP/1.1\r\nHost: localhost\r\nAuthorization: {revoked.Item2}\r\nExpect: 100-continue\r\n"
             + $"Content-Type: application/json\r\nContent-Length: {body.Length}\r\n\r\n";
         await client.GetStream().WriteAsync(Encoding.ASCII.GetBytes(head), cancellation);
         Assert.Equal("HTTP/1.1 100 Continue", await response.ReadLineAsync(cancellation));
@@ -106,29 +109,34 @@ public sealed class RevocationTests
     [Fact]
     public async Task An_admin_who_replaces_their_own_token_gets_the_response()
     {
-        await using var cluster = new Cluster(1);
+        await using var cluster = new TestCluster(1);
         var (admin, _) = await StartWithTwoAdminsAsync(cluster);
         var body = $$"""{"tokenSha256":"{{new string('0', 64)}}","admin":[""]}""";
 
-        Assert.Equal(HttpStatusCode.OK, (await cluster.Api(1).PutAsync("/v1/access/root", body, admin)).Status);
+        Assert.Equal(
+            HttpStatusCode.OK,
+            (await cluster.CreateClient(1).PutAsync("/v1/access/root", body, admin)).Status
+        );
         Assert.Equal(
             HttpStatusCode.Unauthorized,
-            (await cluster.Api(1).PutAsync("/v1/access/root", body, admin)).Status
+            (await cluster.CreateClient(1).PutAsync("/v1/access/root", body, admin)).Status
         );
     }
 
-    private static async Task<((string, string) Admin, (string, string) Fired)> StartWithTwoAdminsAsync(Cluster cluster)
+    private static async Task<((string, string) Admin, (string, string) Revoked)> StartWithTwoAdminsAsync(
+        TestCluster cluster
+    )
     {
         await Task.WhenAll(cluster.Members.Select(member => cluster.StartAsync(member.Id)));
-        var admin = await GrantAsync(cluster.Api(1), "root", "admin");
-        var fired = await GrantAsync(cluster.Api(1), "fired", "admin", admin);
-        var last = cluster.Api(cluster.Members.Count);
-        await Until.TrueAsync("the last member has applied the users", async () =>
-            (await last.SendAsync("GET", "/v1/access", headers: fired)).Status == HttpStatusCode.OK
+        var admin = await CreateUserAsync(cluster.CreateClient(1), "root", "admin");
+        var revoked = await CreateUserAsync(cluster.CreateClient(1), "fired", "admin", admin);
+        var lastMember = cluster.CreateClient(cluster.Members.Count);
+        await Eventually.TrueAsync("the last member has applied the users", async () =>
+            (await lastMember.SendAsync("GET", "/v1/access", headers: revoked)).Status == HttpStatusCode.OK
         );
-        await Until.TrueAsync("the last member serves commands", async () =>
-            (await last.PostAsync("/v1/sequences/ids/next", fired)).Status == HttpStatusCode.OK
+        await Eventually.TrueAsync("the last member serves commands", async () =>
+            (await lastMember.PostAsync("/v1/sequences/ids/next", revoked)).Status == HttpStatusCode.OK
         );
-        return (admin, fired);
+        return (admin, revoked);
     }
 }

@@ -4,14 +4,14 @@ namespace Ordo.Server.Tests.WebConsole;
 
 /// <summary>The page of the registers, as Chromium shows it.</summary>
 [Tier(TestTier.Integration)]
-public sealed class RegistersPageTests(OneListeningMember member) : IClassFixture<OneListeningMember>
+public sealed class RegistersPageTests(ListeningMemberFixture member) : IClassFixture<ListeningMemberFixture>
 {
-    private const string Chromium = "/usr/bin/chromium";
+    private const string ChromiumPath = "/usr/bin/chromium";
 
-    private readonly Api _api = member.Api;
+    private readonly TestApiClient _api = member.Api;
 
     [Fact]
-    public async Task The_page_shows_what_became_of_each_number()
+    public async Task Shows_issued_and_voided_numbers_with_paging_and_search()
     {
         await _api.PutAsync("/v1/sequences/invoices", """{"format":"INV-{yyyy}-{id:000}","period":"year"}""");
         await _api.SendAsync(
@@ -24,26 +24,26 @@ public sealed class RegistersPageTests(OneListeningMember member) : IClassFixtur
             "/v1/sequences/invoices/void",
             """{"number":"INV-2026-149","reason":"<b>jam</b>"}"""
         );
-        var newest = await ShownAsync("/registers?name=invoices", "INV-2026-150");
-        Assert.Contains("&lt;b&gt;jam&lt;/b&gt;", newest, StringComparison.Ordinal);
-        Assert.DoesNotContain("<td>INV-2026-050</td>", newest, StringComparison.Ordinal);
+        var latestPage = await RenderAndAssertContainsAsync("/registers?name=invoices", "INV-2026-150");
+        Assert.Contains("&lt;b&gt;jam&lt;/b&gt;", latestPage, StringComparison.Ordinal);
+        Assert.DoesNotContain("<td>INV-2026-050</td>", latestPage, StringComparison.Ordinal);
         Assert.Contains(
             "<td>INV-2026-050</td>",
-            await ShownAsync("/registers?name=invoices&period=2026&to=50", "INV-2026-050"),
+            await RenderAndAssertContainsAsync("/registers?name=invoices&period=2026&to=50", "INV-2026-050"),
             StringComparison.Ordinal
         );
         Assert.DoesNotContain(
             "<td>INV-2026-150</td>",
-            await ShownAsync("/registers?name=invoices&number=INV-2026-007", "<td>INV-2026-007</td>"),
+            await RenderAndAssertContainsAsync("/registers?name=invoices&number=INV-2026-007", "<td>INV-2026-007</td>"),
             StringComparison.Ordinal
         );
-        await ShownAsync("/registers?name=invoices&number=9999", "has given no number '9999'");
+        await RenderAndAssertContainsAsync("/registers?name=invoices&number=9999", "has given no number '9999'");
     }
 
     /// <summary>The page once this is on it.</summary>
-    private async Task<string> ShownAsync(string path, string expected)
+    private async Task<string> RenderAndAssertContainsAsync(string path, string expected)
     {
-        Prerequisite.Require(File.Exists(Chromium), "the package chromium");
+        Prerequisite.Require(File.Exists(ChromiumPath), "the package chromium");
         using var folder = new TemporaryFolder();
         string[] options =
         [
@@ -53,17 +53,17 @@ public sealed class RegistersPageTests(OneListeningMember member) : IClassFixtur
             "--virtual-time-budget=10000",
             "--dump-dom",
         ];
-        var shown = string.Join(
+        var html = string.Join(
             '\n',
             (
-                await RunningProgram.RunAsync(
+                await TestProcess.RunAsync(
                     folder.Path,
-                    Chromium,
+                    ChromiumPath,
                     [.. options, new Uri(_api.Address, path).ToString()]
                 )
-            ).Output
+            ).OutputLines
         );
-        Assert.Contains(expected, shown, StringComparison.Ordinal);
-        return shown;
+        Assert.Contains(expected, html, StringComparison.Ordinal);
+        return html;
     }
 }

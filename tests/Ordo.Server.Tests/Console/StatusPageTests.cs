@@ -5,18 +5,21 @@ using Ordo.Server.Tests.Hosting;
 
 namespace Ordo.Server.Tests.WebConsole;
 
-public sealed partial class StatusPageTests(OneMember member) : IClassFixture<OneMember>
+public sealed partial class StatusPageTests(SingleMemberFixture member) : IClassFixture<SingleMemberFixture>
 {
-    private readonly Api _api = member.Api;
+    private readonly TestApiClient _api = member.Api;
 
     [Fact]
-    public async Task The_page_and_everything_it_names_is_there()
+    public async Task Serves_the_page_and_every_resource_it_references()
     {
         var page = await _api.GetAsync("/");
-        Assert.Equal((HttpStatusCode.OK, "text/html"), (page.Status, page.Type));
-        var named = Reference().Matches(page.Text).Select(match => match.Groups["path"].Value).ToList();
-        Assert.Contains("status.js", named);
-        foreach (var path in named)
+        Assert.Equal((HttpStatusCode.OK, "text/html"), (page.Status, page.MediaType));
+        var referencedPaths = ResourceReferenceRegex()
+            .Matches(page.Text)
+            .Select(match => match.Groups["path"].Value)
+            .ToList();
+        Assert.Contains("status.js", referencedPaths);
+        foreach (var path in referencedPaths)
         {
             Assert.Equal(HttpStatusCode.OK, (await _api.GetAsync(path)).Status);
         }
@@ -29,20 +32,20 @@ public sealed partial class StatusPageTests(OneMember member) : IClassFixture<On
     [InlineData("/status.js")]
     [InlineData("/charts.js")]
     [InlineData("/registers.js")]
-    public async Task Addresses_are_relative_so_that_the_pages_work_below_a_path_of_a_proxy(string path) =>
+    public async Task URLs_are_relative_so_pages_work_behind_a_proxy_path_prefix(string path) =>
         Assert.DoesNotMatch("""(href|src)="/|['`]/(v1|status)""", (await _api.GetAsync(path)).Text);
 
     [Fact]
-    public async Task A_trailing_slash_is_redirected_because_relative_addresses_would_not_resolve() =>
-        Assert.Equal("../registers?name=a", (await _api.GetAsync("/registers/?name=a")).Header("Location"));
+    public async Task Redirects_a_path_with_a_trailing_slash() =>
+        Assert.Equal("../registers?name=a", (await _api.GetAsync("/registers/?name=a")).GetHeader("Location"));
 
     [Fact]
-    public async Task The_page_loads_nothing_from_elsewhere()
+    public async Task Loads_no_external_resources()
     {
         var page = await _api.GetAsync("/");
         Assert.StartsWith(
             "default-src 'none'; script-src 'self'",
-            page.Header("Content-Security-Policy"),
+            page.GetHeader("Content-Security-Policy"),
             StringComparison.Ordinal
         );
         Assert.DoesNotContain("://", page.Text, StringComparison.Ordinal);
@@ -52,14 +55,14 @@ public sealed partial class StatusPageTests(OneMember member) : IClassFixture<On
     /// With the longest hour there is, and beside the lists of the cluster, which the page asks for besides.
     /// </summary>
     [Fact]
-    public async Task All_that_the_page_loads_is_small()
+    public async Task Total_page_size_is_at_most_100_KB()
     {
-        const int MostBytes = 100_000;
-        string[] loaded =
+        const int MaxBytes = 100_000;
+        string[] loadedPaths =
         [
             "/",
             "api.js",
-            .. Reference()
+            .. ResourceReferenceRegex()
                 .Matches((await _api.GetAsync("/")).Text)
                 .Select(match => match.Groups["path"].Value)
                 .Where(path =>
@@ -67,32 +70,36 @@ public sealed partial class StatusPageTests(OneMember member) : IClassFixture<On
                 )
                 .Distinct(),
         ];
-        var bytes = LastHourTests.MostBytes;
-        foreach (var path in loaded)
+        var bytes = MetricsHistoryTests.MaxResponseBytes;
+        foreach (var path in loadedPaths)
         {
             bytes += (await _api.GetAsync(path)).Text.Length;
         }
 
-        Assert.Equal(6, loaded.Length);
-        Assert.InRange(bytes, 10_000, MostBytes);
+        Assert.Equal(6, loadedPaths.Length);
+        Assert.InRange(bytes, 10_000, MaxBytes);
     }
 
     [Fact]
-    public async Task A_browser_that_has_the_page_does_not_load_it_again()
+    public async Task Returns_304_for_a_matching_ETag()
     {
         var first = await _api.GetAsync("/status.js");
-        var again = await _api.SendAsync("GET", "/status.js", headers: ("If-None-Match", first.Header("ETag")!));
-        Assert.Equal((HttpStatusCode.NotModified, ""), (again.Status, again.Text));
+        var second = await _api.SendAsync("GET", "/status.js", headers: ("If-None-Match", first.GetHeader("ETag")!));
+        Assert.Equal((HttpStatusCode.NotModified, ""), (second.Status, second.Text));
     }
 
     [Fact]
     [Tier(TestTier.Integration)]
-    public async Task Nothing_on_the_page_scrolls_sideways_on_a_phone()
+    public async Task Page_has_no_horizontal_overflow_at_phone_width()
     {
-        const string Chromium = "/usr/bin/chromium";
-        Prerequisite.Require(File.Exists(Chromium), "the package chromium");
+        const string ChromiumPath = "/usr/bin/chromium";
+        Prerequisite.Require(File.Exists(ChromiumPath), "the package chromium");
         using var folder = new TemporaryFolder();
-        await File.WriteAllTextAsync(folder["phone.html"], await OnPhoneAsync(), TestContext.Current.CancellationToken);
+        await File.WriteAllTextAsync(
+            folder["phone.html"],
+            await CreatePhoneTestPageAsync(),
+            TestContext.Current.CancellationToken
+        );
         string[] options =
         [
             "--headless",
@@ -101,10 +108,10 @@ public sealed partial class StatusPageTests(OneMember member) : IClassFixture<On
             "--virtual-time-budget=10000",
             "--dump-dom",
         ];
-        var shown = await RunningProgram.RunAsync(folder.Path, Chromium, [.. options, folder["phone.html"]]);
+        var result = await TestProcess.RunAsync(folder.Path, ChromiumPath, [.. options, folder["phone.html"]]);
         Assert.EndsWith(
             "<title>wider: none</title>",
-            Assert.Single(shown.Output, line => line.Contains("<title>", StringComparison.Ordinal)),
+            Assert.Single(result.OutputLines, line => line.Contains("<title>", StringComparison.Ordinal)),
             StringComparison.Ordinal
         );
     }
@@ -112,9 +119,9 @@ public sealed partial class StatusPageTests(OneMember member) : IClassFixture<On
     /// <summary>
     /// The page 360 pixels wide, with the largest figures there are. Its title tells what is wider than its place.
     /// </summary>
-    private async Task<string> OnPhoneAsync()
+    private async Task<string> CreatePhoneTestPageAsync()
     {
-        const string Answers = """
+        const string FakeFetchScript = """
             const members = [1, 2, 3].map(id => ({ id, role: 'unreachable', applied: 12345678901, address: '192.168.100.100:65535' }));
             const sequences = [{ name: 'n'.repeat(200), last: 1, step: 1 }, { name: 'a', last: 9007199254740991, step: 1000000000 }];
             const [rates, times] = [Array(360).fill(123456.78), Array(360).fill(12345.67)];
@@ -122,7 +129,7 @@ public sealed partial class StatusPageTests(OneMember member) : IClassFixture<On
             window.fetch = async path => ({ ok: true, json: async () => ({ 'v1/cluster': { leader: 1, term: 1, members }, 'status.json': hour })[path] ?? { sequences } });
             """;
         var (page, style) = ((await _api.GetAsync("/")).Text, (await _api.GetAsync("/status.css")).Text);
-        var (script, charts) = (await InlineAsync("/status.js"), await InlineAsync("/charts.js"));
+        var (script, charts) = (await GetInlinedScriptAsync("/status.js"), await GetInlinedScriptAsync("/charts.js"));
         page = page.Replace(
                 """<link rel="stylesheet" href="status.css">""",
                 $"<style>{style}</style>",
@@ -130,7 +137,7 @@ public sealed partial class StatusPageTests(OneMember member) : IClassFixture<On
             )
             .Replace(
                 """<script type="module" src="status.js"></script>""",
-                $"<script>{Answers}</script><script type=\"module\">{script}</script>",
+                $"<script>{FakeFetchScript}</script><script type=\"module\">{script}</script>",
                 StringComparison.Ordinal
             )
             .Replace(
@@ -155,7 +162,7 @@ public sealed partial class StatusPageTests(OneMember member) : IClassFixture<On
     }
 
     /// <summary>Returns a script that imports api.js from a data URL, because the test page is a local file.</summary>
-    private async Task<string> InlineAsync(string path)
+    private async Task<string> GetInlinedScriptAsync(string path)
     {
         var module = Convert.ToBase64String(Encoding.UTF8.GetBytes((await _api.GetAsync("/api.js")).Text));
         var script = (await _api.GetAsync(path)).Text;
@@ -165,7 +172,7 @@ public sealed partial class StatusPageTests(OneMember member) : IClassFixture<On
     [GeneratedRegex(
         """(href|src)="(?<path>[^"]+)" """,
         RegexOptions.ExplicitCapture | RegexOptions.IgnorePatternWhitespace,
-        matchTimeoutMilliseconds: Patterns.LimitMs
+        matchTimeoutMilliseconds: RegexDefaults.TimeoutMs
     )]
-    private static partial Regex Reference();
+    private static partial Regex ResourceReferenceRegex();
 }

@@ -16,182 +16,198 @@ namespace Ordo.Server.Tests.Embedded;
 /// </summary>
 public sealed class EmbeddedMemberTests : IAsyncDisposable
 {
-    private readonly HostedPrograms _programs = new();
+    private readonly EmbeddedHostHarness _hosts = new();
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task With_nothing_set_it_gives_ids_from_the_first_moment_and_goes_on_after_a_restart()
+    public async Task Issues_ids_with_default_settings_and_continues_after_a_restart()
     {
-        var program = await _programs.StartAsync();
-        var orders = HostedPrograms.ClientOf(program).Sequence("orders");
+        var host = await _hosts.StartAsync();
+        var orders = EmbeddedHostHarness.GetClient(host).GetSequence("orders");
         Assert.Equal(1, await orders.NextAsync(Cancellation));
         Assert.Equal(new IdRange(2, 4), await orders.NextAsync(3, Cancellation));
-        var keyed = await orders.NextAsync(2, "order-1", Cancellation);
-        Assert.Equal((5, 6, false), (keyed.First, keyed.Last, keyed.Repeated));
-        Assert.NotNull(keyed.KeyExpires);
-        await program.StopAsync(Cancellation);
+        var keyedIds = await orders.NextAsync(2, "order-1", Cancellation);
+        Assert.Equal((5, 6, false), (keyedIds.First, keyedIds.Last, keyedIds.IsReplayed));
+        Assert.NotNull(keyedIds.KeyExpiresAt);
+        await host.StopAsync(Cancellation);
         Assert.Contains(
             "stopping",
-            (await Assert.ThrowsAsync<OrdoNotDoneException>(async () => await orders.NextAsync(Cancellation))).Message,
+            (
+                await Assert.ThrowsAsync<OrdoUnavailableException>(async () => await orders.NextAsync(Cancellation))
+            ).Message,
             StringComparison.Ordinal
         );
-        program.Dispose();
+        host.Dispose();
 
-        var again = HostedPrograms.ClientOf(await _programs.StartAsync()).Sequence("orders");
-        Assert.Equal(keyed with { Repeated = true }, await again.NextAsync(2, "order-1", Cancellation));
-        Assert.Equal(7, await again.NextAsync(Cancellation));
-        Assert.True(Directory.Exists(Path.Combine(_programs.ContentRoot(), "ordo-data", "member-1")));
+        var restartedOrders = EmbeddedHostHarness.GetClient(await _hosts.StartAsync()).GetSequence("orders");
+        Assert.Equal(keyedIds with { IsReplayed = true }, await restartedOrders.NextAsync(2, "order-1", Cancellation));
+        Assert.Equal(7, await restartedOrders.NextAsync(Cancellation));
+        Assert.True(Directory.Exists(Path.Combine(_hosts.GetContentRoot(), "ordo-data", "member-1")));
     }
 
     [Fact]
-    public async Task Everything_that_the_client_library_offers_works_without_a_socket()
+    public async Task Sequence_and_cluster_operations_work_in_process()
     {
-        var client = HostedPrograms.ClientOf(await _programs.StartAsync());
-        var tickets = client.Sequence("tickets", mustExist: true);
+        var client = EmbeddedHostHarness.GetClient(await _hosts.StartAsync());
+        var tickets = client.GetSequence("tickets", mustExist: true);
         Assert.Equal(
-            OrdoRefusal.UnknownSequence,
-            (await Assert.ThrowsAsync<OrdoRefusedException>(async () => await tickets.NextAsync(Cancellation))).Refusal
+            OrdoErrorCode.SequenceNotFound,
+            (
+                await Assert.ThrowsAsync<OrdoRejectedException>(async () => await tickets.NextAsync(Cancellation))
+            ).ErrorCode
         );
         Assert.Null(await tickets.GetAsync(cancellationToken: Cancellation));
         var created = await tickets.CreateAsync(100, 10, TimeSpan.FromHours(1), Cancellation);
         Assert.Equal(new SequenceInfo("tickets", 100, 10, 90, TimeSpan.FromHours(1)), created);
         Assert.Equal(created, await tickets.CreateAsync(100, 10, TimeSpan.FromHours(1), Cancellation));
         Assert.Equal(
-            OrdoRefusal.Differs,
+            OrdoErrorCode.ConfigurationMismatch,
             (
-                await Assert.ThrowsAsync<OrdoRefusedException>(() =>
+                await Assert.ThrowsAsync<OrdoRejectedException>(() =>
                     tickets.CreateAsync(cancellationToken: Cancellation)
                 )
-            ).Refusal
+            ).ErrorCode
         );
 
         var ids = await tickets.NextAsync(3, "k", Cancellation);
         Assert.Equal([100L, 110, 120], ids);
         Assert.Equal(
-            OrdoRefusal.KeyReused,
+            OrdoErrorCode.IdempotencyKeyReused,
             (
-                await Assert.ThrowsAsync<OrdoRefusedException>(async () =>
+                await Assert.ThrowsAsync<OrdoRejectedException>(async () =>
                     await tickets.NextAsync(2, "k", Cancellation)
                 )
-            ).Refusal
+            ).ErrorCode
         );
-        Assert.Equal(ids with { Repeated = true }, await tickets.GetKeyAsync("k", cancellationToken: Cancellation));
-        Assert.Null(await tickets.GetKeyAsync("other", cancellationToken: Cancellation));
-        Assert.Equal(created with { Last = 120 }, await tickets.GetAsync(ReadLevel.Local, Cancellation));
+        Assert.Equal(
+            ids with
+            {
+                IsReplayed = true,
+            },
+            await tickets.GetByIdempotencyKeyAsync("k", cancellationToken: Cancellation)
+        );
+        Assert.Null(await tickets.GetByIdempotencyKeyAsync("other", cancellationToken: Cancellation));
+        Assert.Equal(created with { LastId = 120 }, await tickets.GetAsync(ReadLevel.Local, Cancellation));
 
-        var changed = created with { Last = 120, KeyRetention = TimeSpan.FromDays(30) };
+        var changed = created with { LastId = 120, KeyRetention = TimeSpan.FromDays(30) };
         Assert.Equal(changed, await tickets.SetKeyRetentionAsync(TimeSpan.FromDays(30), Cancellation));
         Assert.Equal(
-            OrdoRefusal.UnknownSequence,
+            OrdoErrorCode.SequenceNotFound,
             (
-                await Assert.ThrowsAsync<OrdoRefusedException>(() =>
-                    client.Sequence("none").SetKeyRetentionAsync(TimeSpan.FromDays(1), Cancellation)
+                await Assert.ThrowsAsync<OrdoRejectedException>(() =>
+                    client.GetSequence("none").SetKeyRetentionAsync(TimeSpan.FromDays(1), Cancellation)
                 )
-            ).Refusal
+            ).ErrorCode
         );
 
-        await client.Sequence("a").NextAsync(Cancellation);
-        Assert.Equal(["a", "tickets"], await NamesAsync(client));
+        await client.GetSequence("a").NextAsync(Cancellation);
+        Assert.Equal(["a", "tickets"], await ListSequenceNamesAsync(client));
         Assert.True(await tickets.RemoveAsync(Cancellation));
         Assert.False(await tickets.RemoveAsync(Cancellation));
         Assert.Equal(
-            OrdoRefusal.Removed,
+            OrdoErrorCode.SequenceRemoved,
             (
-                await Assert.ThrowsAsync<OrdoRefusedException>(async () =>
-                    await client.Sequence("tickets").NextAsync(Cancellation)
+                await Assert.ThrowsAsync<OrdoRejectedException>(async () =>
+                    await client.GetSequence("tickets").NextAsync(Cancellation)
                 )
-            ).Refusal
+            ).ErrorCode
         );
-        Assert.Equal(["a"], await NamesAsync(client));
+        Assert.Equal(["a"], await ListSequenceNamesAsync(client));
 
         var cluster = await client.DescribeClusterAsync(Cancellation);
-        Assert.Equal((1, 1), (cluster.Leader, cluster.AnsweredBy));
+        Assert.Equal((1, 1), (cluster.LeaderId, cluster.RespondingMemberId));
         Assert.NotNull(cluster.Id);
         Assert.Equal("", Assert.Single(cluster.Members).Address);
     }
 
     [Fact]
-    public async Task A_list_of_more_sequences_than_one_page_is_read_whole()
+    public async Task Listing_sequences_returns_all_pages()
     {
-        var client = HostedPrograms.ClientOf(await _programs.StartAsync());
+        var client = EmbeddedHostHarness.GetClient(await _hosts.StartAsync());
         await Task.WhenAll(
             Enumerable
                 .Range(0, 2001)
-                .Select(i => client.Sequence($"s{i:d4}").CreateAsync(cancellationToken: Cancellation))
+                .Select(i => client.GetSequence($"s{i:d4}").CreateAsync(cancellationToken: Cancellation))
         );
-        var names = await NamesAsync(client);
+        var names = await ListSequenceNamesAsync(client);
         Assert.Equal(Enumerable.Range(0, 2001).Select(i => $"s{i:d4}"), names);
     }
 
     [Fact]
-    public async Task It_runs_before_the_other_services_of_the_program_and_after_them()
+    public async Task Starts_before_and_stops_after_other_hosted_services()
     {
-        var worker = new Worker();
-        var program = await _programs.StartAsync(services: services =>
-            services.AddHostedService(provider => worker.With(provider.GetRequiredService<IOrdoClient>()))
+        var worker = new StartStopIdWorker();
+        var host = await _hosts.StartAsync(configureServices: services =>
+            services.AddHostedService(provider => worker.WithClient(provider.GetRequiredService<IOrdoClient>()))
         );
-        await program.StopAsync(Cancellation);
+        await host.StopAsync(Cancellation);
         Assert.Equal([1, 2], worker.Ids);
     }
 
     [Fact]
-    public async Task No_port_is_opened_unless_asked_for_and_then_the_whole_API_is_there()
+    public async Task Configured_API_port_serves_HTTP_until_the_host_stops()
     {
-        var port = FreePorts.Tcp();
-        var program = await _programs.StartAsync(configure: options => options.ApiPort = port);
+        var port = FreePorts.AllocateTcp();
+        var host = await _hosts.StartAsync(configure: options => options.ApiPort = port);
         using var http = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{port}") };
-        var api = new Api(http);
+        var api = new TestApiClient(http);
         Assert.Equal(1, (int)(await api.PostAsync("/v1/sequences/orders/next")).Json["first"]!);
-        var client = HostedPrograms.ClientOf(program);
-        Assert.Equal(2, await client.Sequence("orders").NextAsync(Cancellation));
+        var client = EmbeddedHostHarness.GetClient(host);
+        Assert.Equal(2, await client.GetSequence("orders").NextAsync(Cancellation));
         Assert.Equal(
             $"127.0.0.1:{port}",
             Assert.Single((await client.DescribeClusterAsync(Cancellation)).Members).Address
         );
-        await program.StopAsync(Cancellation);
+        await host.StopAsync(Cancellation);
         Assert.DoesNotContain(IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners(), listener =>
             listener.Port == port
         );
     }
 
     [Fact]
-    public async Task Several_programs_make_a_cluster_and_go_on_without_one_of_them()
+    public async Task Three_hosts_form_a_cluster_that_survives_losing_its_leader()
     {
-        var list = Cluster(3);
-        var programs = new List<IHost>();
+        var settings = CreateClusterSettings(3);
+        var hosts = new List<IHost>();
         for (var id = 1; id <= 3; id++)
         {
-            programs.Add(await _programs.StartAsync(new(list) { ["Ordo:member"] = $"{id}" }, program: id));
+            hosts.Add(await _hosts.StartAsync(new(settings) { ["Ordo:member"] = $"{id}" }, hostNumber: id));
         }
 
         for (var id = 1; id <= 3; id++)
         {
             Assert.Equal(
                 id,
-                await HostedPrograms.ClientOf(programs[id - 1]).Sequence("orders").NextAsync(Cancellation)
+                await EmbeddedHostHarness.GetClient(hosts[id - 1]).GetSequence("orders").NextAsync(Cancellation)
             );
         }
 
-        var leader = (await HostedPrograms.ClientOf(programs[0]).DescribeClusterAsync(Cancellation)).Leader!.Value;
-        await programs[leader - 1].StopAsync(Cancellation);
-        var left = programs.Where((_, place) => place != leader - 1).ToList();
-        Assert.Equal(4, await HostedPrograms.ClientOf(left[0]).Sequence("orders").NextAsync(Cancellation));
-        Assert.Equal(5, await HostedPrograms.ClientOf(left[1]).Sequence("orders").NextAsync(Cancellation));
+        var leader = (await EmbeddedHostHarness.GetClient(hosts[0]).DescribeClusterAsync(Cancellation)).LeaderId!.Value;
+        await hosts[leader - 1].StopAsync(Cancellation);
+        var survivors = hosts.Where((_, index) => index != leader - 1).ToList();
+        Assert.Equal(
+            4,
+            await EmbeddedHostHarness.GetClient(survivors[0]).GetSequence("orders").NextAsync(Cancellation)
+        );
+        Assert.Equal(
+            5,
+            await EmbeddedHostHarness.GetClient(survivors[1]).GetSequence("orders").NextAsync(Cancellation)
+        );
     }
 
     [Fact]
-    public async Task A_cluster_of_programs_serves_others_at_the_one_API_port_that_is_open()
+    public async Task Embedded_cluster_serves_remote_clients_through_its_only_API_port()
     {
-        var (list, port) = (Cluster(3), FreePorts.Tcp());
-        list["Ordo:cluster:members:2:apiPort"] = $"{port}";
+        var (settings, port) = (CreateClusterSettings(3), FreePorts.AllocateTcp());
+        settings["Ordo:cluster:members:2:apiPort"] = $"{port}";
         for (var id = 1; id <= 3; id++)
         {
-            await _programs.StartAsync(new(list) { ["Ordo:member"] = $"{id}" }, program: id);
+            await _hosts.StartAsync(new(settings) { ["Ordo:member"] = $"{id}" }, hostNumber: id);
         }
 
         await using var client = new OrdoClient(new OrdoClientOptions { Endpoints = [$"127.0.0.1:{port}"] });
-        Assert.Equal(1, await client.Sequence("orders").NextAsync(Cancellation));
+        Assert.Equal(1, await client.GetSequence("orders").NextAsync(Cancellation));
         Assert.Equal(
             ["", "", $"127.0.0.1:{port}"],
             (await client.DescribeClusterAsync(Cancellation)).Members.Select(member => member.Address)
@@ -199,45 +215,48 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_port_that_is_taken_fails_the_start_and_leaves_the_directory_free()
+    public async Task Port_in_use_fails_startup_and_releases_the_data_directory()
     {
-        var port = FreePorts.Tcp();
-        await _programs.StartAsync(configure: options => options.ApiPort = port);
-        var taken = _programs.Build(configure: options => options.ApiPort = port, program: 2);
-        var failure = await Assert.ThrowsAsync<ServerStartException>(() => taken.StartAsync(Cancellation));
+        var port = FreePorts.AllocateTcp();
+        await _hosts.StartAsync(configure: options => options.ApiPort = port);
+        var conflictingHost = _hosts.Build(configure: options => options.ApiPort = port, hostNumber: 2);
+        var failure = await Assert.ThrowsAsync<ServerStartException>(() => conflictingHost.StartAsync(Cancellation));
         Assert.Equal(
             $"Port {port} of 127.0.0.1 is taken. Stop what listens there, or give member 1 another apiPort in its configuration.",
             failure.Message
         );
-        taken.Dispose();
+        conflictingHost.Dispose();
         Assert.Equal(
             1,
-            await HostedPrograms
-                .ClientOf(await _programs.StartAsync(program: 2))
-                .Sequence("orders")
+            await EmbeddedHostHarness
+                .GetClient(await _hosts.StartAsync(hostNumber: 2))
+                .GetSequence("orders")
                 .NextAsync(Cancellation)
         );
     }
 
     [Fact]
-    public async Task The_health_check_says_whether_it_serves()
+    public async Task Health_check_reports_whether_the_member_can_serve_requests()
     {
         // Alone it leads at once: the time-outs only bound how long a barrier may take on a busy machine.
-        var alone = await _programs.StartAsync(
+        var singleMemberHost = await _hosts.StartAsync(
             new() { ["Ordo:election:timeoutMinMs"] = "5000", ["Ordo:election:timeoutMaxMs"] = "10000" },
-            services: services => services.AddHealthChecks().AddOrdoMember()
+            configureServices: services => services.AddHealthChecks().AddOrdoMember()
         );
-        var health = alone.Services.GetRequiredService<HealthCheckService>();
+        var health = singleMemberHost.Services.GetRequiredService<HealthCheckService>();
         Assert.Equal(HealthStatus.Healthy, (await health.CheckHealthAsync(Cancellation)).Status);
-        await alone.StopAsync(Cancellation);
+        await singleMemberHost.StopAsync(Cancellation);
         Assert.Equal(HealthStatus.Unhealthy, (await health.CheckHealthAsync(Cancellation)).Status);
 
-        var one = await _programs.StartAsync(
-            new(Cluster(3)) { ["Ordo:member"] = "1" },
-            program: 2,
-            services: services => services.AddHealthChecks().AddOrdoMember(failureStatus: HealthStatus.Degraded)
+        var hostWithoutQuorum = await _hosts.StartAsync(
+            new(CreateClusterSettings(3)) { ["Ordo:member"] = "1" },
+            hostNumber: 2,
+            configureServices: services =>
+                services.AddHealthChecks().AddOrdoMember(failureStatus: HealthStatus.Degraded)
         );
-        var report = await one.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync(Cancellation);
+        var report = await hostWithoutQuorum
+            .Services.GetRequiredService<HealthCheckService>()
+            .CheckHealthAsync(Cancellation);
         Assert.Equal(HealthStatus.Degraded, report.Status);
         Assert.StartsWith(
             "The cluster is being formed",
@@ -247,86 +266,84 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_member_that_cannot_go_on_stops_the_program_with_one_line()
+    public async Task Fatal_member_error_stops_the_host_with_one_critical_log_line()
     {
-        var (disk, log) = (new MemoryDisk(), new Lines());
-        var program = await _programs.StartAsync(services: services =>
+        var (disk, log) = (new MemoryDisk(), new FakeLoggerProvider());
+        var host = await _hosts.StartAsync(configureServices: services =>
         {
-            services.AddSingleton<OpenMember>(
-                (options, loggers) => MemberHost.Open(MemberOpening.ToHostOptions(options), loggers, disk)
+            services.AddSingleton<MemberHostOpener>(
+                (options, loggers) => MemberHost.Open(MemberHostFactory.ToHostOptions(options), loggers, disk)
             );
             services.AddLogging(logging => logging.AddProvider(log));
         });
         var stopping = new TaskCompletionSource();
-        program
-            .Services.GetRequiredService<IHostApplicationLifetime>()
-            .ApplicationStopping.Register(stopping.SetResult);
-        var orders = HostedPrograms.ClientOf(program).Sequence("orders");
+        host.Services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping.Register(stopping.SetResult);
+        var orders = EmbeddedHostHarness.GetClient(host).GetSequence("orders");
         Assert.Equal(1, await orders.NextAsync(Cancellation));
         var exitCode = Environment.ExitCode;
-        disk.FailFlush();
+        disk.InjectFlushFailure();
 
         // Whether its own flush failed, or one of the member's before it, is a race: its outcome is unknown then, or
         // nothing was done.
         var failure = await Assert.ThrowsAnyAsync<OrdoException>(async () => await orders.NextAsync(Cancellation));
-        Assert.True(failure is OrdoUnknownException or OrdoNotDoneException, $"{failure}");
+        Assert.True(failure is OrdoOutcomeUnknownException or OrdoUnavailableException, $"{failure}");
         await stopping.Task.WaitAsync(Cancellation);
-        var line = Assert.Single(log.Told(), line => line.Level == LogLevel.Critical).Text;
+        var line = Assert.Single(log.GetEntries(), line => line.Level == LogLevel.Critical).Text;
         Assert.Matches("^Member 1 cannot go on, and the program stops with it: .*Injected: the flush.*$", line);
         Assert.Equal(1, Environment.ExitCode);
         Environment.ExitCode = exitCode;
-        await program.StopAsync(Cancellation);
+        await host.StopAsync(Cancellation);
     }
 
     [Fact]
-    public async Task Counting_anew_in_an_empty_directory_is_one_warning_and_going_on_is_none()
+    public async Task Warns_on_an_empty_data_directory_but_not_on_restart()
     {
-        var directory = Path.Combine(_programs.ContentRoot(), "ordo-data", "member-1");
+        var directory = Path.Combine(_hosts.GetContentRoot(), "ordo-data", "member-1");
         Assert.Equal(
             [
                 $"{directory} was empty: counting begins anew there, each sequence at its start. If that is not meant, stop, and give Ordo:data the directory that was used before.",
             ],
-            await WarningsAsync()
+            await RunAndGetWarningsAsync()
         );
-        Assert.Empty(await WarningsAsync());
+        Assert.Empty(await RunAndGetWarningsAsync());
     }
 
     [Fact]
-    public async Task What_it_says_names_the_settings_of_a_program()
+    public async Task Warnings_and_errors_use_the_embedded_setting_names()
     {
         Assert.EndsWith(
             "To form a new cluster instead, start every member once with Ordo:bootstrap. If it had a directory, give it that one.",
-            Assert.Single(await WarningsAsync(options => options.Bootstrap = false)),
+            Assert.Single(await RunAndGetWarningsAsync(options => options.Bootstrap = false)),
             StringComparison.Ordinal
         );
-        var other = await Assert.ThrowsAsync<ServerStartException>(() =>
-            _programs.StartAsync(configure: options =>
-                (options.Member, options.DataDirectory) = (2, "ordo-data/member-1")
+        var mismatchError = await Assert.ThrowsAsync<ServerStartException>(() =>
+            _hosts.StartAsync(configure: options =>
+                (options.MemberId, options.DataDirectory) = (2, "ordo-data/member-1")
             )
         );
         Assert.EndsWith(
             "is the directory of member 1, not of member 2. Start it with Ordo:member 1, or give another Ordo:data.",
-            other.Message,
+            mismatchError.Message,
             StringComparison.Ordinal
         );
     }
 
     [Fact]
-    public async Task A_directory_that_cannot_be_used_fails_the_start_with_one_line()
+    public async Task Unusable_data_directory_fails_startup_with_a_one_line_error()
     {
-        await _programs.StartAsync();
-        var locked = await Assert.ThrowsAsync<ServerStartException>(() => _programs.StartAsync());
-        Assert.DoesNotContain('\n', locked.Message);
+        await _hosts.StartAsync();
+        var lockError = await Assert.ThrowsAsync<ServerStartException>(() => _hosts.StartAsync());
+        Assert.DoesNotContain('\n', lockError.Message);
 
-        var other = await Assert.ThrowsAsync<ServerStartException>(() =>
-            _programs.StartAsync(
-                configure: options => (options.Member, options.DataDirectory) = (2, "ordo-data/other"),
-                services: services => services.AddSingleton<OpenMember>(Damaged)
+        var corruptionError = await Assert.ThrowsAsync<ServerStartException>(() =>
+            _hosts.StartAsync(
+                configure: options => (options.MemberId, options.DataDirectory) = (2, "ordo-data/other"),
+                configureServices: services => services.AddSingleton<MemberHostOpener>(ThrowCorruptionError)
             )
         );
-        Assert.Equal("Damaged.", other.Message);
+        Assert.Equal("Damaged.", corruptionError.Message);
 
-        static MemberHost Damaged(OrdoMemberOptions options, ILoggerFactory loggers)
+        static MemberHost ThrowCorruptionError(OrdoMemberOptions options, ILoggerFactory loggers)
         {
             Assert.EndsWith(
                 Path.Combine("program-1", "ordo-data", "other"),
@@ -338,33 +355,33 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Calls_before_the_start_wait_for_it_and_calls_without_one_say_so()
+    public async Task Before_startup_id_requests_wait_and_cluster_status_is_unavailable()
     {
-        var never = _programs.Build(program: 2);
-        await Assert.ThrowsAsync<OrdoNotDoneException>(() =>
-            HostedPrograms.ClientOf(never).DescribeClusterAsync(Cancellation)
+        var unstartedHost = _hosts.Build(hostNumber: 2);
+        await Assert.ThrowsAsync<OrdoUnavailableException>(() =>
+            EmbeddedHostHarness.GetClient(unstartedHost).DescribeClusterAsync(Cancellation)
         );
 
-        var program = _programs.Build();
-        var first = HostedPrograms.ClientOf(program).Sequence("orders").NextAsync(Cancellation);
-        await program.StartAsync(Cancellation);
+        var host = _hosts.Build();
+        var first = EmbeddedHostHarness.GetClient(host).GetSequence("orders").NextAsync(Cancellation);
+        await host.StartAsync(Cancellation);
         Assert.Equal(1, await first);
     }
 
-    public ValueTask DisposeAsync() => _programs.DisposeAsync();
+    public ValueTask DisposeAsync() => _hosts.DisposeAsync();
 
     /// <summary>The warnings of a program that starts and ends.</summary>
-    private async Task<List<string>> WarningsAsync(Action<OrdoMemberOptions>? configure = null)
+    private async Task<List<string>> RunAndGetWarningsAsync(Action<OrdoMemberOptions>? configure = null)
     {
-        var log = new Lines();
-        using var program = await _programs.StartAsync(configure: configure, services: services =>
+        var log = new FakeLoggerProvider();
+        using var host = await _hosts.StartAsync(configure: configure, configureServices: services =>
             services.AddLogging(logging => logging.AddProvider(log))
         );
-        await program.StopAsync(Cancellation);
-        return [.. log.Told().Where(line => line.Level >= LogLevel.Warning).Select(line => line.Text)];
+        await host.StopAsync(Cancellation);
+        return [.. log.GetEntries().Where(line => line.Level >= LogLevel.Warning).Select(line => line.Text)];
     }
 
-    private static async Task<List<string>> NamesAsync(IOrdoClient client)
+    private static async Task<List<string>> ListSequenceNamesAsync(IOrdoClient client)
     {
         var names = new List<string>();
         await foreach (var sequence in client.ListSequencesAsync(cancellationToken: Cancellation))
@@ -375,35 +392,35 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
         return names;
     }
 
-    private static Dictionary<string, string?> Cluster(int members)
+    private static Dictionary<string, string?> CreateClusterSettings(int memberCount)
     {
-        var list = new Dictionary<string, string?>
+        var settings = new Dictionary<string, string?>
         {
             ["Ordo:election:timeoutMinMs"] = "1000",
             ["Ordo:election:timeoutMaxMs"] = "1500",
             ["Ordo:election:heartbeatMs"] = "10",
             ["Ordo:cluster:discoveryMs"] = "0",
         };
-        for (var place = 0; place < members; place++)
+        for (var index = 0; index < memberCount; index++)
         {
-            list[$"Ordo:cluster:members:{place}:id"] = $"{place + 1}";
-            list[$"Ordo:cluster:members:{place}:address"] = "127.0.0.1";
-            list[$"Ordo:cluster:members:{place}:peerPort"] = $"{FreePorts.Tcp()}";
+            settings[$"Ordo:cluster:members:{index}:id"] = $"{index + 1}";
+            settings[$"Ordo:cluster:members:{index}:address"] = "127.0.0.1";
+            settings[$"Ordo:cluster:members:{index}:peerPort"] = $"{FreePorts.AllocateTcp()}";
         }
 
-        return list;
+        return settings;
     }
 
     /// <summary>Takes an id in its first moment and one in its last.</summary>
-    private sealed class Worker : IHostedService
+    private sealed class StartStopIdWorker : IHostedService
     {
         private ISequence? _sequence;
 
         public List<long> Ids { get; } = [];
 
-        public Worker With(IOrdoClient client)
+        public StartStopIdWorker WithClient(IOrdoClient client)
         {
-            _sequence = client.Sequence("orders");
+            _sequence = client.GetSequence("orders");
             return this;
         }
 
@@ -414,15 +431,15 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
             Ids.Add(await _sequence!.NextAsync(cancellationToken));
     }
 
-    private sealed class Lines : ILoggerProvider, ILogger
+    private sealed class FakeLoggerProvider : ILoggerProvider, ILogger
     {
-        private readonly List<(LogLevel Level, string Text)> _told = [];
+        private readonly List<(LogLevel Level, string Text)> _entries = [];
 
-        public List<(LogLevel Level, string Text)> Told()
+        public List<(LogLevel Level, string Text)> GetEntries()
         {
-            lock (_told)
+            lock (_entries)
             {
-                return [.. _told];
+                return [.. _entries];
             }
         }
 
@@ -441,9 +458,9 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
             Func<TState, Exception?, string> formatter
         )
         {
-            lock (_told)
+            lock (_entries)
             {
-                _told.Add((logLevel, formatter(state, exception)));
+                _entries.Add((logLevel, formatter(state, exception)));
             }
         }
 

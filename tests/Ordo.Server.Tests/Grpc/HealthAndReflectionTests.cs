@@ -10,77 +10,79 @@ namespace Ordo.Server.Tests.Grpc;
 /// <summary>The two standard services of gRPC on the API port of real members.</summary>
 public sealed class HealthAndReflectionTests
 {
-    private static CancellationToken Token => TestContext.Current.CancellationToken;
+    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Theory]
     [InlineData("")]
     [InlineData("ordo.v1.Sequences")]
     [InlineData("ordo.v1.Cluster")]
-    public async Task A_service_serves_while_a_majority_is_there_and_its_watch_tells_each_change(string service)
+    public async Task Health_watch_reports_serving_only_while_there_is_a_quorum(string service)
     {
-        await using var cluster = new Cluster(2);
+        await using var cluster = new TestCluster(2);
         await cluster.StartAsync(1);
-        using var channel = ChannelTo(cluster);
+        using var channel = CreateChannel(cluster);
         var health = new Health.HealthClient(channel);
-        using var watched = health.Watch(new HealthCheckRequest { Service = service }, cancellationToken: Token);
-        Assert.Equal(ServingStatus.NotServing, (await NextAsync(watched.ResponseStream)).Status);
+        using var watch = health.Watch(new HealthCheckRequest { Service = service }, cancellationToken: Cancellation);
+        Assert.Equal(ServingStatus.NotServing, (await ReadNextAsync(watch.ResponseStream)).Status);
         await cluster.StartAsync(2);
-        await UntilToldAsync(watched, ServingStatus.Serving);
+        await WaitForStatusAsync(watch, ServingStatus.Serving);
         await cluster.StopAsync(2);
-        await UntilToldAsync(watched, ServingStatus.NotServing);
+        await WaitForStatusAsync(watch, ServingStatus.NotServing);
         Assert.Equal(
             ServingStatus.NotServing,
-            (await health.CheckAsync(new HealthCheckRequest { Service = service }, cancellationToken: Token)).Status
+            (
+                await health.CheckAsync(new HealthCheckRequest { Service = service }, cancellationToken: Cancellation)
+            ).Status
         );
         await cluster.StopAsync(1);
-        while (await watched.ResponseStream.MoveNext(Token)) { }
+        while (await watch.ResponseStream.MoveNext(Cancellation)) { }
     }
 
     [Fact]
-    public async Task Health_agrees_with_the_REST_face()
+    public async Task Health_status_matches_the_REST_readiness_endpoint()
     {
-        await using var cluster = new Cluster(1);
+        await using var cluster = new TestCluster(1);
         await cluster.StartAsync(1);
-        using var channel = ChannelTo(cluster);
+        using var channel = CreateChannel(cluster);
         var health = new Health.HealthClient(channel);
-        using var watched = health.Watch(new HealthCheckRequest(), cancellationToken: Token);
-        await UntilToldAsync(watched, ServingStatus.Serving);
-        Assert.Equal(System.Net.HttpStatusCode.OK, (await cluster.Api(1).GetAsync("/health/ready")).Status);
+        using var watch = health.Watch(new HealthCheckRequest(), cancellationToken: Cancellation);
+        await WaitForStatusAsync(watch, ServingStatus.Serving);
+        Assert.Equal(System.Net.HttpStatusCode.OK, (await cluster.CreateClient(1).GetAsync("/health/ready")).Status);
         Assert.Equal(
             ServingStatus.Serving,
-            (await health.CheckAsync(new HealthCheckRequest(), cancellationToken: Token)).Status
+            (await health.CheckAsync(new HealthCheckRequest(), cancellationToken: Cancellation)).Status
         );
     }
 
     [Fact]
-    public async Task A_service_that_is_not_there_is_not_found_and_its_watch_waits()
+    public async Task Unknown_service_is_NotFound_for_Check_and_ServiceUnknown_for_Watch()
     {
-        await using var cluster = new Cluster(1);
+        await using var cluster = new TestCluster(1);
         await cluster.StartAsync(1);
-        using var channel = ChannelTo(cluster);
+        using var channel = CreateChannel(cluster);
         var health = new Health.HealthClient(channel);
-        var asked = new HealthCheckRequest { Service = "ordo.v1.Nothing" };
+        var request = new HealthCheckRequest { Service = "ordo.v1.Nothing" };
         var failure = await Assert.ThrowsAsync<RpcException>(async () =>
-            await health.CheckAsync(asked, cancellationToken: Token)
+            await health.CheckAsync(request, cancellationToken: Cancellation)
         );
         Assert.Equal(StatusCode.NotFound, failure.StatusCode);
-        using var watched = health.Watch(asked, cancellationToken: Token);
-        Assert.Equal(ServingStatus.ServiceUnknown, (await NextAsync(watched.ResponseStream)).Status);
+        using var watch = health.Watch(request, cancellationToken: Cancellation);
+        Assert.Equal(ServingStatus.ServiceUnknown, (await ReadNextAsync(watch.ResponseStream)).Status);
     }
 
     [Fact]
-    public async Task Reflection_lists_what_is_served_and_gives_its_files()
+    public async Task Reflection_lists_services_and_returns_file_descriptors()
     {
-        await using var cluster = new Cluster(1);
+        await using var cluster = new TestCluster(1);
         await cluster.StartAsync(1);
-        using var channel = ChannelTo(cluster);
+        using var channel = CreateChannel(cluster);
         var health = new Health.HealthClient(channel);
         using var call = new ServerReflection.ServerReflectionClient(channel).ServerReflectionInfo(
-            cancellationToken: Token
+            cancellationToken: Cancellation
         );
-        await call.RequestStream.WriteAsync(new ServerReflectionRequest { ListServices = "" }, Token);
+        await call.RequestStream.WriteAsync(new ServerReflectionRequest { ListServices = "" }, Cancellation);
         Assert.Subset(
-            (await NextAsync(call.ResponseStream))
+            (await ReadNextAsync(call.ResponseStream))
                 .ListServicesResponse.Service.Select(service => service.Name)
                 .ToHashSet(),
             new HashSet<string>
@@ -93,29 +95,29 @@ public sealed class HealthAndReflectionTests
         );
         await call.RequestStream.WriteAsync(
             new ServerReflectionRequest { FileContainingSymbol = "ordo.v1.Sequences.NextStream" },
-            Token
+            Cancellation
         );
-        Assert.NotEmpty((await NextAsync(call.ResponseStream)).FileDescriptorResponse.FileDescriptorProto);
+        Assert.NotEmpty((await ReadNextAsync(call.ResponseStream)).FileDescriptorResponse.FileDescriptorProto);
     }
 
-    private static GrpcChannel ChannelTo(Cluster cluster) =>
+    private static GrpcChannel CreateChannel(TestCluster cluster) =>
         GrpcChannel.ForAddress($"http://{cluster.Members[0].Address}:{cluster.Members[0].ApiPort}");
 
     /// <summary>
     /// Reads on until a status is told: on a busy machine the two members lose each other for a moment, and the watch
     /// tells that too.
     /// </summary>
-    private static async Task UntilToldAsync(
-        AsyncServerStreamingCall<HealthCheckResponse> watched,
-        ServingStatus wanted
+    private static async Task WaitForStatusAsync(
+        AsyncServerStreamingCall<HealthCheckResponse> watch,
+        ServingStatus expected
     )
     {
-        while ((await NextAsync(watched.ResponseStream)).Status != wanted) { }
+        while ((await ReadNextAsync(watch.ResponseStream)).Status != expected) { }
     }
 
-    private static async Task<T> NextAsync<T>(IAsyncStreamReader<T> replies)
+    private static async Task<T> ReadNextAsync<T>(IAsyncStreamReader<T> replies)
     {
-        Assert.True(await replies.MoveNext(Token));
+        Assert.True(await replies.MoveNext(Cancellation));
         return replies.Current;
     }
 }

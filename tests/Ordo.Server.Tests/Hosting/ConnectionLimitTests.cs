@@ -6,57 +6,58 @@ namespace Ordo.Server.Tests.Hosting;
 public sealed class ConnectionLimitTests
 {
     [Fact]
-    public void Refused_connections_are_all_counted_and_told_once_a_minute()
+    public void Rejected_connections_are_all_counted_and_logged_once_a_minute()
     {
-        var (clock, log) = (new FakeTimeProvider(), new Lines());
-        var limit = new ConnectionLimit("API", () => 2, "Close some.", log, clock);
-        limit.Refuse();
-        limit.Refuse();
+        var (clock, log) = (new FakeTimeProvider(), new FakeLogger());
+        var limiter = new ConnectionLimiter("API", () => 2, "Close some.", log, clock);
+        limiter.RecordRejection();
+        limiter.RecordRejection();
         clock.Advance(TimeSpan.FromSeconds(59.999));
-        limit.Refuse();
+        limiter.RecordRejection();
         Assert.Equal(
             ["Warning: The API port has its 2 connections; 1 more were closed since the start. Close some."],
-            log.Told
+            log.Messages
         );
         clock.Advance(TimeSpan.FromMilliseconds(1));
-        limit.Refuse();
-        limit.Refuse();
+        limiter.RecordRejection();
+        limiter.RecordRejection();
         Assert.Equal(
             "Warning: The API port has its 2 connections; 4 more were closed since the start. Close some.",
-            log.Told[^1]
+            log.Messages[^1]
         );
-        Assert.Equal((2, 5L), (log.Told.Count, limit.Refused));
+        Assert.Equal((2, 5L), (log.Messages.Count, limiter.RejectedCount));
     }
 
     [Theory]
     [InlineData(1024, 1)]
     [InlineData(1024, 3)]
     [InlineData(4096, 9)]
-    public void All_ports_of_a_process_together_leave_files_to_its_log_its_peers_and_the_runtime(int most, int members)
+    public void Connection_limits_leave_400_file_descriptors_in_reserve(int descriptorLimit, int memberCount)
     {
-        var files = new OpenFiles(most);
-        var connections = members * (files.ApiConnections(members) + files.PeerConnections(members));
-        Assert.InRange(connections, (most - 400) * 9 / 10, most - 400);
+        var budget = new FileDescriptorBudget(descriptorLimit);
+        var connections =
+            memberCount * (budget.GetMaxApiConnections(memberCount) + budget.GetMaxPeerConnections(memberCount));
+        Assert.InRange(connections, (descriptorLimit - 400) * 9 / 10, descriptorLimit - 400);
     }
 
     [Fact]
-    public void A_member_does_not_start_where_it_would_soon_find_no_file_left()
+    public void Startup_fails_when_the_file_descriptor_limit_is_too_low()
     {
-        new OpenFiles(500).ExpectEnough();
+        new FileDescriptorBudget(500).EnsureSufficient();
         Assert.StartsWith(
             "This process may have only 256 files open",
-            Assert.Throws<ServerStartException>(new OpenFiles(256).ExpectEnough).Message,
+            Assert.Throws<ServerStartException>(new FileDescriptorBudget(256).EnsureSufficient).Message,
             StringComparison.Ordinal
         );
     }
 
     [Fact]
-    public void A_process_knows_how_many_files_it_may_open() =>
-        Assert.InRange(OpenFiles.OfProcess.Limit, 256, int.MaxValue - 1);
+    public void Reads_the_file_descriptor_limit_of_the_process() =>
+        Assert.InRange(FileDescriptorBudget.Current.Limit, 256, int.MaxValue - 1);
 
-    private sealed class Lines : ILogger<ConnectionLimit>
+    private sealed class FakeLogger : ILogger<ConnectionLimiter>
     {
-        public List<string> Told { get; } = [];
+        public List<string> Messages { get; } = [];
 
         public IDisposable? BeginScope<TState>(TState state)
             where TState : notnull => null;
@@ -69,6 +70,6 @@ public sealed class ConnectionLimitTests
             TState state,
             Exception? exception,
             Func<TState, Exception?, string> formatter
-        ) => Told.Add($"{logLevel}: {formatter(state, exception)}");
+        ) => Messages.Add($"{logLevel}: {formatter(state, exception)}");
     }
 }

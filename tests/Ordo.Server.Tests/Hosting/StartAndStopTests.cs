@@ -8,74 +8,83 @@ namespace Ordo.Server.Tests.Hosting;
 public sealed class StartAndStopTests
 {
     [Fact]
-    public async Task A_taken_port_is_named_with_what_to_do()
+    public async Task Port_in_use_fails_startup_with_an_actionable_error()
     {
-        await using var cluster = new Cluster(1);
+        await using var cluster = new TestCluster(1);
         foreach (
-            var (port, key) in new[]
+            var (port, settingName) in new[]
             {
                 (cluster.Members[0].ApiPort, "apiPort"),
                 (cluster.Members[0].PeerPort, "peerPort"),
             }
         )
         {
-            using var other = new TcpListener(IPAddress.Loopback, port);
-            other.Start();
+            using var otherListener = new TcpListener(IPAddress.Loopback, port);
+            otherListener.Start();
             await using var server = cluster.Build(1);
             var failure = await Assert.ThrowsAsync<ServerStartException>(() =>
                 server.StartAsync(TestContext.Current.CancellationToken)
             );
             Assert.Equal(
-                $"Port {port} of 127.0.0.1 is taken. Stop what listens there, or give member 1 another {key} in its configuration.",
+                $"Port {port} of 127.0.0.1 is taken. Stop what listens there, or give member 1 another {settingName} in its configuration.",
                 failure.Message
             );
         }
     }
 
     [Fact]
-    public async Task A_directory_in_use_is_told()
+    public async Task Data_directory_in_use_fails_startup()
     {
-        await using var cluster = new Cluster(1);
+        await using var cluster = new TestCluster(1);
         await cluster.StartAsync(1);
-        AssertOneLine(Assert.Throws<ServerStartException>(() => cluster.Build(1)), "in use");
+        AssertOneLineError(Assert.Throws<ServerStartException>(() => cluster.Build(1)), "in use");
     }
 
     [Fact]
-    public async Task The_directory_of_another_member_is_told()
+    public async Task Data_directory_of_another_member_fails_startup()
     {
-        await using var cluster = new Cluster(2);
-        cluster.With = options => options with { DataDirectory = cluster.Members[1].Data };
-        AssertOneLine(
+        await using var cluster = new TestCluster(2);
+        cluster.ConfigureOptions = options => options with { DataDirectory = cluster.Members[1].Data };
+        AssertOneLineError(
             Assert.Throws<ServerStartException>(() => cluster.Build(1)),
             "is the directory of member 2, not of member 1"
         );
     }
 
     [Fact]
-    public async Task A_directory_that_cannot_be_made_is_told()
+    public async Task Data_directory_that_cannot_be_created_fails_startup()
     {
-        await using var cluster = new Cluster(1);
+        await using var cluster = new TestCluster(1);
         var file = Path.Combine(cluster.Members[0].Data, "file");
         await File.WriteAllTextAsync(file, "", TestContext.Current.CancellationToken);
-        cluster.With = options => options with { DataDirectory = Path.Combine(file, "below") };
-        AssertOneLine(
+        cluster.ConfigureOptions = options => options with { DataDirectory = Path.Combine(file, "below") };
+        AssertOneLineError(
             Assert.Throws<ServerStartException>(() => cluster.Build(1)),
             $"The directory {file}/below cannot be used: "
         );
     }
 
     [Fact]
-    public async Task An_address_that_is_none_is_told()
+    public async Task Unresolvable_listen_address_fails_startup()
     {
-        await using var cluster = new Cluster(1) { With = options => options with { Listen = "no.such.host.invalid" } };
-        AssertOneLine(Assert.Throws<ServerStartException>(() => cluster.Build(1)), "listen is 'no.such.host.invalid'");
+        await using var cluster = new TestCluster(1)
+        {
+            ConfigureOptions = options => options with { ListenAddress = "no.such.host.invalid" },
+        };
+        AssertOneLineError(
+            Assert.Throws<ServerStartException>(() => cluster.Build(1)),
+            "listen is 'no.such.host.invalid'"
+        );
     }
 
     [Fact]
-    public async Task An_address_of_another_machine_is_told_with_what_to_do()
+    public async Task Nonlocal_listen_address_fails_startup_with_an_actionable_error()
     {
         // 192.0.2.1 is kept for documentation (RFC 5737): no machine has it.
-        await using var cluster = new Cluster(1) { With = options => options with { Listen = "192.0.2.1" } };
+        await using var cluster = new TestCluster(1)
+        {
+            ConfigureOptions = options => options with { ListenAddress = "192.0.2.1" },
+        };
         await using var server = cluster.Build(1);
         var failure = await Assert.ThrowsAsync<ServerStartException>(() =>
             server.StartAsync(TestContext.Current.CancellationToken)
@@ -89,18 +98,25 @@ public sealed class StartAndStopTests
     [Theory]
     [InlineData(SocketError.AccessDenied, "may not be listened on by this user")]
     [InlineData(SocketError.NetworkDown, "cannot be listened on: ")]
-    public async Task Whatever_else_the_system_says_of_the_ports_is_one_line(SocketError error, string part)
+    public async Task Other_bind_errors_are_reported_in_one_line(SocketError error, string expectedText)
     {
-        await using var cluster = new Cluster(1);
-        AssertOneLine(Ports.Explain(new SocketException((int)error), cluster.OptionsOf(1), IPAddress.Loopback), part);
+        await using var cluster = new TestCluster(1);
+        AssertOneLineError(
+            KestrelSetup.CreateBindException(
+                new SocketException((int)error),
+                cluster.GetOptions(1),
+                IPAddress.Loopback
+            ),
+            expectedText
+        );
     }
 
     [Fact]
-    public async Task A_damaged_log_ends_the_member_with_one_line()
+    public async Task Corrupt_log_stops_the_member_with_a_one_line_error()
     {
-        await using var cluster = new Cluster(1);
+        await using var cluster = new TestCluster(1);
         await cluster.StartAsync(1);
-        await cluster.Api(1).PostAsync("/v1/sequences/a/next");
+        await cluster.CreateClient(1).PostAsync("/v1/sequences/a/next");
         await cluster.StopAsync(1);
         var segment = Directory.GetFiles(cluster.Members[0].Data, "wal-*").Single();
         await using (var log = File.OpenWrite(segment))
@@ -110,68 +126,70 @@ public sealed class StartAndStopTests
 
         await using var server = cluster.Build(1);
         await server.StartAsync(TestContext.Current.CancellationToken);
-        var reason = await server.Ended;
+        var reason = await server.Stopped;
         Assert.Contains(Path.GetFileName(segment), reason, StringComparison.Ordinal);
         Assert.DoesNotContain('\n', reason!);
     }
 
     [Fact]
-    public async Task An_emptied_voter_stays_up_and_says_why_it_is_not_ready()
+    public async Task Wiped_voter_stays_up_and_reports_why_it_is_not_ready()
     {
-        await using var cluster = new Cluster(3);
+        await using var cluster = new TestCluster(3);
         await Task.WhenAll(cluster.StartAsync(1), cluster.StartAsync(2));
         Directory.Delete(cluster.Members[2].Data, recursive: true);
-        await using var emptied = OrdoServer.Build(cluster.OptionsOf(3), NullLoggerFactory.Instance);
-        await emptied.StartAsync(TestContext.Current.CancellationToken);
-        var api = cluster.Api(3);
-        Answer ready;
+        await using var wiped = OrdoServer.Build(cluster.GetOptions(3), NullLoggerFactory.Instance);
+        await wiped.StartAsync(TestContext.Current.CancellationToken);
+        var api = cluster.CreateClient(3);
+        TestResponse readiness;
         do
         {
-            ready = await api.GetAsync("/health/ready");
-            Assert.Equal(HttpStatusCode.ServiceUnavailable, ready.Status);
-        } while (!((string)ready.Json["detail"]!).Contains("does not vote", StringComparison.Ordinal));
+            readiness = await api.GetAsync("/health/ready");
+            Assert.Equal(HttpStatusCode.ServiceUnavailable, readiness.Status);
+        } while (!((string)readiness.Json["detail"]!).Contains("does not vote", StringComparison.Ordinal));
 
         Assert.Equal(HttpStatusCode.ServiceUnavailable, (await api.PostAsync("/v1/sequences/a/next")).Status);
         Assert.Equal(HttpStatusCode.OK, (await api.GetAsync("/v1/cluster")).Status);
         Assert.Contains("ordo_running 0", (await api.GetAsync("/metrics")).Text, StringComparison.Ordinal);
-        Assert.False(emptied.Ended.IsCompleted);
+        Assert.False(wiped.Stopped.IsCompleted);
     }
 
     [Fact]
-    public async Task A_stopped_member_leaves_its_ports_and_its_directory_at_once_and_goes_on_where_it_was()
+    public async Task Stopped_member_releases_its_ports_and_directory_and_resumes_on_restart()
     {
-        await using var cluster = new Cluster(1);
+        await using var cluster = new TestCluster(1);
         for (var id = 1; id <= 3; id++)
         {
             var server = await cluster.StartAsync(1);
-            Assert.Equal(id, (int)(await cluster.Api(1).PostAsync("/v1/sequences/a/next")).Json["first"]!);
+            Assert.Equal(id, (int)(await cluster.CreateClient(1).PostAsync("/v1/sequences/a/next")).Json["first"]!);
             await cluster.StopAsync(1);
-            Assert.Null(await server.Ended);
+            Assert.Null(await server.Stopped);
         }
     }
 
     [Fact]
-    public async Task Requests_under_way_when_a_member_stops_get_their_answer()
+    public async Task In_flight_requests_get_a_response_when_the_member_stops()
     {
-        await using var cluster = new Cluster(3);
+        await using var cluster = new TestCluster(3);
         await Task.WhenAll(cluster.StartAsync(1), cluster.StartAsync(2), cluster.StartAsync(3));
-        var api = cluster.Api(1);
+        var api = cluster.CreateClient(1);
         await api.PostAsync("/v1/sequences/a/next");
-        var asked = Enumerable.Range(0, 50).Select(_ => api.PostAsync("/v1/sequences/a/next")).ToList();
-        await asked[0];
+        var requests = Enumerable.Range(0, 50).Select(_ => api.PostAsync("/v1/sequences/a/next")).ToList();
+        await requests[0];
         await cluster.StopAsync(1);
-        foreach (var answer in (await Task.WhenAll(asked.Select(UnlessNeverUnderWayAsync))).OfType<Answer>())
+        foreach (
+            var response in (await Task.WhenAll(requests.Select(IgnoreConnectionErrorAsync))).OfType<TestResponse>()
+        )
         {
-            Assert.True(answer.Status == HttpStatusCode.OK || answer.Code == "not-done", answer.Text);
+            Assert.True(response.Status == HttpStatusCode.OK || response.ErrorCode == "not-done", response.Text);
         }
     }
 
     /// <summary>The answer, or null when the member had left its port before there was a connection.</summary>
-    private static async Task<Answer?> UnlessNeverUnderWayAsync(Task<Answer> asked)
+    private static async Task<TestResponse?> IgnoreConnectionErrorAsync(Task<TestResponse> request)
     {
         try
         {
-            return await asked;
+            return await request;
         }
         catch (HttpRequestException failure) when (failure.HttpRequestError == HttpRequestError.ConnectionError)
         {
@@ -179,9 +197,9 @@ public sealed class StartAndStopTests
         }
     }
 
-    private static void AssertOneLine(ServerStartException failure, string part)
+    private static void AssertOneLineError(ServerStartException failure, string expectedText)
     {
-        Assert.Contains(part, failure.Message, StringComparison.Ordinal);
+        Assert.Contains(expectedText, failure.Message, StringComparison.Ordinal);
         Assert.DoesNotContain('\n', failure.Message);
     }
 }

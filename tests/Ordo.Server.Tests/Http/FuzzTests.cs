@@ -10,17 +10,17 @@ namespace Ordo.Server.Tests.Http;
 /// <summary>Bytes that nobody meant: bodies and whole requests with random damage.</summary>
 public sealed class FuzzTests
 {
-    private const int Bodies = 20_000;
-    private const int Requests = 500;
+    private const int BodyIterations = 20_000;
+    private const int RequestIterations = 500;
 
-    private static readonly string[] WholeBodies =
+    private static readonly string[] ValidBodies =
     [
         """{"start":10,"step":5,"keyRetentionMs":60000}""",
         """{"start":9223372036854775807}""",
         "{}",
     ];
 
-    private static readonly string[] WholeRequests =
+    private static readonly string[] ValidRequests =
     [
         "POST /v1/sequences/fuzz/next?count=2&create=true HTTP/1.1\r\nHost: localhost\r\nIdempotency-Key: key-1\r\nContent-Length: 0\r\n\r\n",
         "POST /v1/sequences/fuzz/next HTTP/1.1\r\nHost: localhost\r\nOrdo-Session: 1\r\nOrdo-Request: 1\r\nOrdo-Lowest-Awaited: 1\r\nContent-Length: 0\r\n\r\n",
@@ -32,74 +32,78 @@ public sealed class FuzzTests
     ];
 
     [Fact]
-    public void A_damaged_body_is_read_or_refused()
+    public void Mutated_body_is_parsed_or_rejected()
     {
         var seed = TestSeed.Get();
         var random = new Random(seed);
-        for (var i = 0; i < Bodies; i++)
+        for (var i = 0; i < BodyIterations; i++)
         {
-            var body = Damage(random, WholeBodies[random.Next(WholeBodies.Length)]);
-            var isRead = SequenceBody.TryReadCreation(
+            var body = Mutate(random, ValidBodies[random.Next(ValidBodies.Length)]);
+            var isParsed = SequenceBodyParser.TryReadCreateBody(
                 "name",
                 new ReadOnlySequence<byte>(body),
                 out var command,
                 out var problem
             );
             Assert.True(
-                isRead ? command.Check() is null : problem.Status == 400,
+                isParsed ? command.Validate() is null : problem.Status == 400,
                 $"Seed {seed}: {Encoding.Latin1.GetString(body)}"
             );
         }
     }
 
     [Fact]
-    public async Task A_damaged_request_is_answered_or_cut_off_and_nobody_else_notices()
+    public async Task Mutated_requests_never_cause_a_500_or_break_the_server()
     {
         var seed = TestSeed.Get();
         var random = new Random(seed);
-        await using var cluster = new Cluster(1);
+        await using var cluster = new TestCluster(1);
         await cluster.StartAsync(1);
-        for (var i = 0; i < Requests; i++)
+        for (var i = 0; i < RequestIterations; i++)
         {
-            var request = Damage(random, WholeRequests[random.Next(WholeRequests.Length)]);
-            var answer = await ExchangeAsync(cluster.Members[0].ApiPort, request);
+            var request = Mutate(random, ValidRequests[random.Next(ValidRequests.Length)]);
+            var response = await SendRawRequestAsync(cluster.Members[0].ApiPort, request);
             Assert.True(
-                answer.Length == 0
+                response.Length == 0
                     || (
-                        answer.StartsWith("HTTP/1.1 ", StringComparison.Ordinal)
-                        && answer[9] is '2' or '4' or '5'
-                        && !answer[9..].StartsWith("500", StringComparison.Ordinal)
+                        response.StartsWith("HTTP/1.1 ", StringComparison.Ordinal)
+                        && response[9] is '2' or '4' or '5'
+                        && !response[9..].StartsWith("500", StringComparison.Ordinal)
                     ),
-                $"Seed {seed}: {Encoding.Latin1.GetString(request)}\n{answer}"
+                $"Seed {seed}: {Encoding.Latin1.GetString(request)}\n{response}"
             );
         }
 
-        Assert.Equal(HttpStatusCode.OK, (await cluster.Api(1).PostAsync("/v1/sequences/after/next")).Status);
+        Assert.Equal(HttpStatusCode.OK, (await cluster.CreateClient(1).PostAsync("/v1/sequences/after/next")).Status);
     }
 
     /// <summary>Changes, removes, doubles or inserts a few bytes, or cuts the end off.</summary>
-    private static byte[] Damage(Random random, string text)
+    private static byte[] Mutate(Random random, string text)
     {
         var bytes = Encoding.Latin1.GetBytes(text).ToList();
-        for (var change = random.Next(1, 5); change > 0 && bytes.Count > 0; change--)
+        for (
+            var remainingMutations = random.Next(1, 5);
+            remainingMutations > 0 && bytes.Count > 0;
+            remainingMutations--
+        )
         {
-            var at = random.Next(bytes.Count);
+            var index = random.Next(bytes.Count);
             switch (random.Next(5))
             {
                 case 0:
-                    bytes[at] = (byte)random.Next(256);
+                    bytes[index] = (byte)random.Next(256);
                     break;
                 case 1:
-                    bytes.RemoveAt(at);
+                    bytes.RemoveAt(index);
                     break;
                 case 2:
-                    bytes.Insert(at, bytes[at]);
+                    bytes.Insert(index, bytes[index]);
                     break;
                 case 3:
-                    bytes.Insert(at, (byte)random.Next(256));
+                    bytes.Insert(index, (byte)random.Next(256));
                     break;
                 default:
-                    bytes.RemoveRange(at, random.Next(bytes.Count - at));
+                    bytes.RemoveRange(index, random.Next(bytes.Count - index));
                     break;
             }
         }
@@ -110,7 +114,7 @@ public sealed class FuzzTests
     /// <summary>
     /// Sends the bytes and no more; gives the first piece of the answer, or nothing when the connection is cut off.
     /// </summary>
-    private static async Task<string> ExchangeAsync(int port, byte[] bytes)
+    private static async Task<string> SendRawRequestAsync(int port, byte[] bytes)
     {
         using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
         await socket.ConnectAsync(IPAddress.Loopback, port, TestContext.Current.CancellationToken);

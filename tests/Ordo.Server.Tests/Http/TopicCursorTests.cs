@@ -4,9 +4,9 @@ using Ordo.Server.Tests.Hosting;
 namespace Ordo.Server.Tests.Http;
 
 /// <summary>Every cursor of the HTTP API identifies its topic.</summary>
-public sealed class TopicCursorTests(OneMember member) : IClassFixture<OneMember>
+public sealed class TopicCursorTests(SingleMemberFixture member) : IClassFixture<SingleMemberFixture>
 {
-    private readonly Api _api = member.Api;
+    private readonly TestApiClient _api = member.Api;
 
     [Theory]
     [InlineData("page", "")]
@@ -21,7 +21,7 @@ public sealed class TopicCursorTests(OneMember member) : IClassFixture<OneMember
         await RecreateAsync(topic);
 
         var rejected = await _api.GetAsync($"{topic}/messages?from={page["cursor"]}{query}");
-        Assert.Equal((HttpStatusCode.Gone, "history-gone"), (rejected.Status, rejected.Code));
+        Assert.Equal((HttpStatusCode.Gone, "history-gone"), (rejected.Status, rejected.ErrorCode));
         Assert.Equal("{}", (await _api.GetAsync(topic)).Json["readers"]!.ToJsonString());
         var resumed = await _api.GetAsync($"{topic}/messages?from={rejected.Json["cursor"]}{query}");
         Assert.Equal("new 1", (string?)resumed.Json["messages"]![0]!["data"]);
@@ -50,26 +50,28 @@ public sealed class TopicCursorTests(OneMember member) : IClassFixture<OneMember
         var topic = await PublishAsync("short", "one");
         var rejected = await _api.GetAsync($"{topic}/messages?from=99{query}");
         Assert.Equal((HttpStatusCode.Gone, 1), (rejected.Status, (int)rejected.Json["next"]!));
-        Assert.Equal("no-message", (await _api.PutAsync($"{topic}/readers/mailer", """{"next":99}""")).Code);
+        Assert.Equal("no-message", (await _api.PutAsync($"{topic}/readers/mailer", """{"next":99}""")).ErrorCode);
         Assert.Equal("{}", (await _api.GetAsync(topic)).Json["readers"]!.ToJsonString());
     }
 
     [Fact]
-    public async Task Acknowledgments_and_checkpoints_take_a_cursor_of_the_current_topic_only()
+    public async Task Acknowledgments_and_checkpoints_require_a_cursor_of_the_current_topic()
     {
         var topic = await PublishAsync("acknowledged", "old");
         var cursor = (string)(await _api.GetAsync($"{topic}/messages")).Json["cursor"]!;
         Assert.Equal(HttpStatusCode.NoContent, (await AcknowledgeAsync()).Status);
-        Assert.Equal(HttpStatusCode.NoContent, (await CheckpointAsync()).Status);
+        Assert.Equal(HttpStatusCode.NoContent, (await SaveCheckpointAsync()).Status);
         var checkpoint = await _api.GetAsync($"{topic}/checkpoint");
-        Assert.Equal(("1", cursor), (checkpoint.Header("Ordo-Offset"), checkpoint.Header("Ordo-Cursor")));
+        Assert.Equal(("1", cursor), (checkpoint.GetHeader("Ordo-Offset"), checkpoint.GetHeader("Ordo-Cursor")));
 
         await RecreateAsync(topic);
-        Assert.Equal("unknown-topic", (await AcknowledgeAsync()).Code);
-        Assert.Equal("unknown-topic", (await CheckpointAsync()).Code);
+        Assert.Equal("unknown-topic", (await AcknowledgeAsync()).ErrorCode);
+        Assert.Equal("unknown-topic", (await SaveCheckpointAsync()).ErrorCode);
 
-        Task<Answer> AcknowledgeAsync() => _api.PutAsync($"{topic}/readers/mailer", $$"""{"next":"{{cursor}}"}""");
-        Task<Answer> CheckpointAsync() => _api.SendAsync("PUT", $"{topic}/checkpoint?offset={cursor}", "state");
+        Task<TestResponse> AcknowledgeAsync() =>
+            _api.PutAsync($"{topic}/readers/mailer", $$"""{"next":"{{cursor}}"}""");
+        Task<TestResponse> SaveCheckpointAsync() =>
+            _api.SendAsync("PUT", $"{topic}/checkpoint?offset={cursor}", "state");
     }
 
     private async Task<string> PublishAsync(string name, string message)

@@ -5,7 +5,7 @@ namespace Ordo.Server.Tests.Options;
 
 public sealed class ServerConfigurationTests : IDisposable
 {
-    private const string Members = """
+    private const string MembersJson = """
         "cluster":{"members":[
           {"id":1,"address":"127.0.0.1","apiPort":7410,"peerPort":7412,"data":"member-1"},
           {"id":2,"address":"127.0.0.1","apiPort":7420,"peerPort":7422,"data":"member-2"}]}
@@ -16,14 +16,14 @@ public sealed class ServerConfigurationTests : IDisposable
     public void Dispose() => _directory.Dispose();
 
     [Fact]
-    public void Without_more_than_the_members_everything_has_its_default()
+    public void Unset_settings_have_their_defaults()
     {
-        var options = Read(With(""), ("member", "2")).ToOptions();
-        Assert.Equal((2, 7420, 7422), (options.Member, options.Self.ApiPort, options.Self.PeerPort));
+        var options = ReadConfiguration(CreateJson(""), ("member", "2")).ToOptions();
+        Assert.Equal((2, 7420, 7422), (options.MemberId, options.Self.ApiPort, options.Self.PeerPort));
         Assert.Equal(_directory["member-2"], options.DataDirectory);
         var defaults = new OrdoMemberOptions
         {
-            Member = 2,
+            MemberId = 2,
             Members = options.Members,
             DataDirectory = options.DataDirectory,
             Bootstrap = false,
@@ -32,10 +32,10 @@ public sealed class ServerConfigurationTests : IDisposable
     }
 
     [Fact]
-    public void Every_value_can_be_set()
+    public void Reads_settings_from_the_file()
     {
-        var options = Read(
-                With(
+        var options = ReadConfiguration(
+                CreateJson(
                     """
                     "member":1, "data":"elsewhere", "bootstrap":true, "listen":"*",
                     "election":{"timeoutMinMs":1000,"timeoutMaxMs":2000,"heartbeatMs":100},
@@ -49,19 +49,19 @@ public sealed class ServerConfigurationTests : IDisposable
             .ToOptions();
         var expected = new OrdoMemberOptions
         {
-            Member = 1,
+            MemberId = 1,
             Members = options.Members,
             DataDirectory = Path.GetFullPath("elsewhere"),
             Bootstrap = true,
-            Listen = "*",
+            ListenAddress = "*",
             ElectionTimeoutMin = TimeSpan.FromSeconds(1),
             ElectionTimeoutMax = TimeSpan.FromSeconds(2),
-            Heartbeat = TimeSpan.FromMilliseconds(100),
+            HeartbeatInterval = TimeSpan.FromMilliseconds(100),
             SnapshotEveryBytes = 1_000_000,
             SegmentBytes = 33_554_432,
-            Deadline = TimeSpan.FromMilliseconds(1500),
+            RequestDeadline = TimeSpan.FromMilliseconds(1500),
             MaxBodyBytes = 2048,
-            MaxPending = 20,
+            MaxPendingRequests = 20,
             MaxConnections = 50,
             Tls = new TlsFiles(Path.GetFullPath("own.pem"), "/keys/own.key", ""),
             LogLevel = LogLevel.Debug,
@@ -70,15 +70,15 @@ public sealed class ServerConfigurationTests : IDisposable
     }
 
     [Fact]
-    public void The_command_line_wins_over_the_file_and_each_value_knows_its_origin()
+    public void Command_line_overrides_the_file_and_each_value_reports_its_source()
     {
-        var configuration = Read(
-            With(""" "election":{"timeoutMinMs":400,"heartbeatMs":60},"""),
+        var configuration = ReadConfiguration(
+            CreateJson(""" "election":{"timeoutMinMs":400,"heartbeatMs":60},"""),
             ("member", "2"),
             ("election:timeoutMinMs", "500")
         );
         Assert.Equal(TimeSpan.FromMilliseconds(500), configuration.ToOptions().ElectionTimeoutMin);
-        var values = configuration.Effective().ToDictionary(value => value.Key);
+        var values = configuration.GetEffectiveValues().ToDictionary(value => value.Key);
         Assert.Equal(
             new EffectiveValue("election:timeoutMinMs", "500", "command line"),
             values["election:timeoutMinMs"]
@@ -155,16 +155,14 @@ public sealed class ServerConfigurationTests : IDisposable
         "7410",
         "cluster:members is 'a list with 127.0.0.1:7410 twice' (command line); allowed: each address and port once."
     )]
-    public void A_wrong_value_is_told_with_its_key_its_origin_and_what_is_allowed(
-        string key,
-        string value,
-        string message
-    )
+    public void Invalid_value_error_names_the_key_source_and_allowed_values(string key, string value, string message)
     {
         (string, string)[] commandLine = key == "member" ? [(key, value)] : [("member", "1"), (key, value)];
         Assert.Equal(
             message,
-            Assert.Throws<ConfigurationException>(() => Read(With(""), commandLine).ToOptions()).Message
+            Assert
+                .Throws<ConfigurationException>(() => ReadConfiguration(CreateJson(""), commandLine).ToOptions())
+                .Message
         );
     }
 
@@ -172,9 +170,11 @@ public sealed class ServerConfigurationTests : IDisposable
     [InlineData("electoin:timeoutMinMs")]
     [InlineData("cluster:members:0:port")]
     [InlineData("cluster:size")]
-    public void An_unknown_key_is_told(string key)
+    public void Rejects_an_unknown_key(string key)
     {
-        var failure = Assert.Throws<ConfigurationException>(() => Read(With(""), ("member", "1"), (key, "1")));
+        var failure = Assert.Throws<ConfigurationException>(() =>
+            ReadConfiguration(CreateJson(""), ("member", "1"), (key, "1"))
+        );
         Assert.StartsWith(
             $"{key} is '1' (command line); allowed: only the keys cluster:members, member,",
             failure.Message,
@@ -184,16 +184,16 @@ public sealed class ServerConfigurationTests : IDisposable
     }
 
     [Fact]
-    public void A_missing_member_value_is_told()
+    public void Rejects_a_member_with_a_missing_field()
     {
         var failure = Assert.Throws<ConfigurationException>(() =>
-            Read("""{"cluster":{"members":[{"id":1,"address":"::1","apiPort":7410,"peerPort":7412}]}}""")
+            ReadConfiguration("""{"cluster":{"members":[{"id":1,"address":"::1","apiPort":7410,"peerPort":7412}]}}""")
         );
         Assert.Equal("cluster:members:0:data is not set; allowed: a directory.", failure.Message);
     }
 
     [Fact]
-    public void Without_members_there_is_nothing_to_serve()
+    public void Rejects_a_configuration_without_members()
     {
         var failure = Assert.Throws<ConfigurationException>(() =>
             ServerConfiguration.Read(path: null, [new("member", "1")])
@@ -205,23 +205,23 @@ public sealed class ServerConfigurationTests : IDisposable
     }
 
     [Fact]
-    public void No_member_is_chosen_by_default()
+    public void Requires_a_member_ID()
     {
-        var failure = Assert.Throws<ConfigurationException>(() => Read(With("")).ToOptions());
+        var failure = Assert.Throws<ConfigurationException>(() => ReadConfiguration(CreateJson("")).ToOptions());
         Assert.Equal("No member is chosen: give --member: one of 1, 2.", failure.Message);
     }
 
     [Fact]
-    public void What_is_twice_in_the_file_is_told_as_the_files()
+    public void Duplicate_member_ID_error_names_the_file_as_its_source()
     {
         var failure = Assert.Throws<ConfigurationException>(() =>
-            Read(With("").Replace("\"id\":2", "\"id\":1", StringComparison.Ordinal), ("member", "1"))
+            ReadConfiguration(CreateJson("").Replace("\"id\":2", "\"id\":1", StringComparison.Ordinal), ("member", "1"))
         );
         Assert.Equal("cluster:members is 'a list with id 1 twice' (file); allowed: each id once.", failure.Message);
     }
 
     [Fact]
-    public void A_directory_is_no_file()
+    public void Rejects_a_directory_as_the_configuration_file()
     {
         var failure = Assert.Throws<ConfigurationException>(() => ServerConfiguration.Read(_directory.Path, []));
         Assert.EndsWith(
@@ -232,21 +232,21 @@ public sealed class ServerConfigurationTests : IDisposable
     }
 
     [Fact]
-    public void A_file_that_is_missing_or_no_JSON_is_told_in_one_line()
+    public void Missing_or_malformed_file_gives_a_one_line_error()
     {
         var missing = Assert.Throws<ConfigurationException>(() =>
             ServerConfiguration.Read(_directory["none.json"], [])
         );
         Assert.StartsWith($"There is no file '{_directory["none.json"]}'.", missing.Message, StringComparison.Ordinal);
-        var broken = Assert.Throws<ConfigurationException>(() => Read("{ not json"));
-        Assert.StartsWith($"'{_directory["ordo.json"]}' cannot be read: ", broken.Message, StringComparison.Ordinal);
-        Assert.DoesNotContain('\n', missing.Message + broken.Message);
+        var malformed = Assert.Throws<ConfigurationException>(() => ReadConfiguration("{ not json"));
+        Assert.StartsWith($"'{_directory["ordo.json"]}' cannot be read: ", malformed.Message, StringComparison.Ordinal);
+        Assert.DoesNotContain('\n', missing.Message + malformed.Message);
     }
 
     [Fact]
-    public void Comments_may_stand_in_the_file()
+    public void Allows_comments_in_the_file()
     {
-        Assert.Equal(1, Read(With("// which servers\n"), ("member", "1")).ToOptions().Member);
+        Assert.Equal(1, ReadConfiguration(CreateJson("// which servers\n"), ("member", "1")).ToOptions().MemberId);
     }
 
     [Theory]
@@ -263,11 +263,11 @@ public sealed class ServerConfigurationTests : IDisposable
             (credential, "a:secret"),
         ];
 
-        var error = Assert.Throws<ConfigurationException>(() => Read(With(""), values).ToOptions());
+        var error = Assert.Throws<ConfigurationException>(() => ReadConfiguration(CreateJson(""), values).ToOptions());
 
         Assert.Contains("etcd:insecure", error.Message, StringComparison.Ordinal);
         Assert.DoesNotContain("secret", error.Message, StringComparison.Ordinal);
-        Assert.True(Read(With(""), [.. values, ("etcd:insecure", "true")]).ToOptions().EtcdInsecure);
+        Assert.True(ReadConfiguration(CreateJson(""), [.. values, ("etcd:insecure", "true")]).ToOptions().EtcdInsecure);
     }
 
     [Theory]
@@ -282,12 +282,12 @@ public sealed class ServerConfigurationTests : IDisposable
             ("etcd:servers", servers),
             ("etcd:user", "a:b"),
         ];
-        Assert.Equal("a:b", Settings.EtcdUser.Of(Read(With(""), values).ToOptions()));
+        Assert.Equal("a:b", Settings.EtcdUser.GetValue(ReadConfiguration(CreateJson(""), values).ToOptions()));
     }
 
-    private static string With(string more) => "{" + more + Members + "}";
+    private static string CreateJson(string extraProperties) => "{" + extraProperties + MembersJson + "}";
 
-    private ServerConfiguration Read(string json, params (string Key, string Value)[] commandLine)
+    private ServerConfiguration ReadConfiguration(string json, params (string Key, string Value)[] commandLine)
     {
         File.WriteAllText(_directory["ordo.json"], json);
         return ServerConfiguration.Read(

@@ -9,59 +9,59 @@ namespace Ordo.Server.Tests.Runtime;
 /// <summary>A backup is whole or refused, and another cluster begins with it.</summary>
 public sealed class BackupTests
 {
-    private static readonly Guid Cluster = new("11111111-2222-3333-4444-555555555555");
-    private static readonly MemberId First = new(1);
+    private static readonly Guid ClusterId = new("11111111-2222-3333-4444-555555555555");
+    private static readonly MemberId FirstMember = new(1);
 
     [Fact]
-    public void What_is_written_is_read_again_and_anything_else_is_refused()
+    public void Backup_round_trips_and_truncation_or_corruption_is_rejected()
     {
-        var backup = Backup(out var state);
-        var (cluster, read) = BackupFile.Read(new MemoryStream(backup));
-        Assert.Equal((Cluster, state.Hash), (cluster, read.Hash));
+        var backup = CreateBackup(out var state);
+        var (clusterId, restoredState) = BackupFile.Read(new MemoryStream(backup));
+        Assert.Equal((ClusterId, state.Hash), (clusterId, restoredState.Hash));
         for (var length = 0; length < backup.Length; length++)
         {
             Assert.Throws<InvalidDataException>(() => BackupFile.Read(new MemoryStream(backup[..length])));
         }
 
-        for (var place = 0; place < backup.Length; place++)
+        for (var offset = 0; offset < backup.Length; offset++)
         {
-            backup[place] ^= 1;
+            backup[offset] ^= 1;
             Assert.Throws<InvalidDataException>(() => BackupFile.Read(new MemoryStream(backup)));
-            backup[place] ^= 1;
+            backup[offset] ^= 1;
         }
     }
 
     [Fact]
-    public void A_restored_directory_is_that_of_a_member_of_another_cluster()
+    public void Restored_directory_belongs_to_a_new_cluster()
     {
         var disk = new MemoryDisk();
-        var backup = BackupFile.Read(new MemoryStream(Backup(out _))).State;
-        var roster = RestoredCluster.Begin(
+        var backup = BackupFile.Read(new MemoryStream(CreateBackup(out _))).State;
+        var configuration = ClusterRestore.InitializeState(
             backup,
             new MemberId(1),
             [2, 3],
             isSecure: true,
-            [new ReleaseCommand("a", Above: 41)],
+            [new ReleaseFenceCommand("a", LastUsedId: 41)],
             DateTimeOffset.UnixEpoch
         );
-        var cluster = roster.Cluster;
-        Restore(disk, roster, backup);
-        Assert.NotEqual(Cluster, cluster);
-        Assert.Throws<MemberInvariantException>(() => Restore(disk, roster, backup));
+        var clusterId = configuration.ClusterId;
+        Restore(disk, configuration, backup);
+        Assert.NotEqual(ClusterId, clusterId);
+        Assert.Throws<MemberInvariantException>(() => Restore(disk, configuration, backup));
 
         using var directory = MemberDirectory.Open(disk, "there", new MemberId(1));
         using var storage = directory.OpenStorage(new WalOptions());
-        var state = storage.Recovered.State;
+        var state = storage.RecoveredState.State;
         Assert.True(state.Sequences.TryGet("a", out var sequence));
-        Assert.Equal(41, sequence.Last);
+        Assert.Equal(41, sequence.LastId);
         Assert.NotEmpty(state.Sequences.ListFences());
-        Assert.True(directory.Identity.Roster!.IsSecure);
+        Assert.True(directory.Identity.Configuration!.IsSecure);
         Assert.Equal(
-            (cluster, 3, 2),
+            (clusterId, 3, 2),
             (
-                directory.Identity.Roster!.Cluster,
-                directory.Identity.Roster.Seats.Count,
-                directory.Identity.Roster.Seats.Count(seat => seat.IsAwaited)
+                directory.Identity.Configuration!.ClusterId,
+                directory.Identity.Configuration.Members.Count,
+                directory.Identity.Configuration.Members.Count(entry => entry.IsWaitingToJoin)
             )
         );
     }
@@ -69,12 +69,12 @@ public sealed class BackupTests
     [Theory]
     [InlineData(null)]
     [InlineData("on-etcd")]
-    public void An_interrupted_restore_is_never_taken_for_a_new_directory_and_can_be_repeated(string? etcdCluster)
+    public void Interrupted_restore_is_detected_and_can_be_repeated(string? etcdCluster)
     {
-        Backup(out var state);
-        var roster = RestoredCluster.Begin(
+        CreateBackup(out var state);
+        var configuration = ClusterRestore.InitializeState(
             state,
-            First,
+            FirstMember,
             [],
             isSecure: false,
             [],
@@ -89,28 +89,28 @@ public sealed class BackupTests
                 var disk = new MemoryDisk();
                 using (var restore = PendingRestore.Begin(disk, "there"))
                 {
-                    disk.FailAllAfter(operations);
-                    isFinished = Record.Exception(() => Finish(restore, roster, state)) is null;
+                    disk.InjectPermanentFailure(operations);
+                    isFinished = Record.Exception(() => FinishRestore(restore, configuration, state)) is null;
                 }
 
                 if (losesPower)
                 {
-                    disk.Crash(new SeededRandom((ulong)operations));
+                    disk.SimulatePowerLoss(new SeededRandom((ulong)operations));
                 }
                 else
                 {
-                    disk.Kill();
+                    disk.SimulateProcessKill();
                 }
 
-                if (Record.Exception(() => MemberDirectory.Open(disk, "there", First).Dispose()) is { } rejection)
+                if (Record.Exception(() => MemberDirectory.Open(disk, "there", FirstMember).Dispose()) is { } rejection)
                 {
                     Assert.Contains("did not finish", rejection.Message, StringComparison.Ordinal);
-                    Restore(disk, roster, state);
+                    Restore(disk, configuration, state);
                 }
 
-                using var directory = MemberDirectory.Open(disk, "there", First);
+                using var directory = MemberDirectory.Open(disk, "there", FirstMember);
                 using var storage = directory.OpenStorage(new WalOptions());
-                Assert.Equal(state.Hash, storage.Recovered.State.Hash);
+                Assert.Equal(state.Hash, storage.RecoveredState.State.Hash);
             }
         }
     }
@@ -118,37 +118,42 @@ public sealed class BackupTests
     [Theory]
     [InlineData("member")]
     [InlineData("member", "wal-")]
-    public void A_directory_with_data_but_without_its_identity_is_not_taken_for_a_new_one(params string[] lost)
+    public void Rejects_a_directory_with_data_but_no_identity_file(params string[] deletedPrefixes)
     {
-        Backup(out var state);
+        CreateBackup(out var state);
         var disk = new MemoryDisk();
-        Restore(disk, RestoredCluster.Begin(state, First, [], isSecure: false, [], DateTimeOffset.UnixEpoch), state);
+        Restore(
+            disk,
+            ClusterRestore.InitializeState(state, FirstMember, [], isSecure: false, [], DateTimeOffset.UnixEpoch),
+            state
+        );
         foreach (
-            var name in disk.List().Where(name => lost.Any(prefix => name.StartsWith(prefix, StringComparison.Ordinal)))
+            var name in disk.ListFiles()
+                .Where(name => deletedPrefixes.Any(prefix => name.StartsWith(prefix, StringComparison.Ordinal)))
         )
         {
             disk.Delete(name);
         }
 
-        var files = disk.List();
-        var rejection = Assert.Throws<MemberInvariantException>(() => MemberDirectory.Open(disk, "there", First));
+        var files = disk.ListFiles();
+        var rejection = Assert.Throws<MemberInvariantException>(() => MemberDirectory.Open(disk, "there", FirstMember));
         Assert.Contains("'member' is missing", rejection.Message, StringComparison.Ordinal);
-        Assert.Equal(files, disk.List());
+        Assert.Equal(files, disk.ListFiles());
     }
 
-    private static void Restore(MemoryDisk disk, Roster roster, OrdoState state)
+    private static void Restore(MemoryDisk disk, ClusterConfiguration configuration, OrdoState state)
     {
         using var restore = PendingRestore.Begin(disk, "there");
-        Finish(restore, roster, state);
+        FinishRestore(restore, configuration, state);
     }
 
-    private static void Finish(PendingRestore restore, Roster roster, OrdoState state)
+    private static void FinishRestore(PendingRestore restore, ClusterConfiguration configuration, OrdoState state)
     {
-        restore.Write(First, roster, state);
+        restore.Write(FirstMember, configuration, state);
         restore.Complete();
     }
 
-    private static byte[] Backup(out OrdoState state)
+    private static byte[] CreateBackup(out OrdoState state)
     {
         state = new OrdoState();
         var command = new ByteWriter();
@@ -159,9 +164,9 @@ public sealed class BackupTests
             session: null,
             new CreateSequenceCommand("a")
         );
-        state.Apply(command.Written);
+        state.Apply(command.WrittenSpan);
         var backup = new ByteWriter();
-        BackupFile.Write(Cluster, state.Capture(), backup.Raw);
+        BackupFile.Write(ClusterId, state.CreateSnapshot(), backup.WriteBytes);
         return backup.ToArray();
     }
 }

@@ -11,62 +11,70 @@ public sealed class MemberDirectoryTests
     private static readonly MemberId Self = new(1);
 
     [Fact]
-    public void A_log_that_is_gone_keeps_the_member_from_starting()
+    public void Missing_log_prevents_the_member_from_starting()
     {
         var disk = new MemoryDisk();
         using (var directory = MemberDirectory.Open(disk, "data", Self))
         {
-            directory.Keep(Formation.FormAtOnce(Guid.NewGuid(), [Self], () => directory.Identity.Mark)[0]);
+            directory.UpdateIdentity(
+                BootstrapMachine.CreateClusterIdentities(Guid.NewGuid(), [Self], () => directory.Identity.DirectoryId)[
+                    0
+                ]
+            );
             directory.OpenStorage(new WalOptions()).Dispose();
             directory.OpenStorage(new WalOptions()).Dispose();
-            directory.Keep(directory.Identity with { Started = true });
+            directory.UpdateIdentity(directory.Identity with { HasStarted = true });
         }
 
-        foreach (var name in disk.List().Where(name => name.StartsWith("wal-", StringComparison.Ordinal)))
+        foreach (var name in disk.ListFiles().Where(name => name.StartsWith("wal-", StringComparison.Ordinal)))
         {
             disk.Delete(name);
         }
 
-        using var again = MemberDirectory.Open(disk, "data", Self);
-        var gone = Assert.Throws<MemberInvariantException>(() => again.OpenStorage(new WalOptions()));
-        Assert.Contains("its log is gone", gone.Message, StringComparison.Ordinal);
-        Assert.DoesNotContain(disk.List(), name => name.StartsWith("wal-", StringComparison.Ordinal));
+        using var reopened = MemberDirectory.Open(disk, "data", Self);
+        var exception = Assert.Throws<MemberInvariantException>(() => reopened.OpenStorage(new WalOptions()));
+        Assert.Contains("its log is gone", exception.Message, StringComparison.Ordinal);
+        Assert.DoesNotContain(disk.ListFiles(), name => name.StartsWith("wal-", StringComparison.Ordinal));
     }
 
     [Fact]
-    public void A_directory_that_begins_anew_has_nothing_of_before_also_when_that_was_cut_short()
+    public void Directory_reset_is_atomic_under_power_loss()
     {
         for (var operations = 0; operations < 40; operations++)
         {
             var disk = new MemoryDisk();
-            Guid before;
+            Guid oldDirectoryId;
             using (var directory = MemberDirectory.Open(disk, "data", Self))
             {
-                before = directory.Identity.Mark;
-                directory.Keep(Formation.FormAtOnce(Guid.NewGuid(), [Self], () => before)[0]);
+                oldDirectoryId = directory.Identity.DirectoryId;
+                directory.UpdateIdentity(
+                    BootstrapMachine.CreateClusterIdentities(Guid.NewGuid(), [Self], () => oldDirectoryId)[0]
+                );
                 directory.OpenStorage(new WalOptions()).Dispose();
-                directory.Keep(directory.Identity with { Started = true });
-                disk.FailAllAfter(operations);
-                _ = Record.Exception(directory.BeginAnew);
+                directory.UpdateIdentity(directory.Identity with { HasStarted = true });
+                disk.InjectPermanentFailure(operations);
+                _ = Record.Exception(directory.QuarantineAndReset);
             }
 
-            disk.Crash(new SeededRandom((ulong)operations));
-            using var again = MemberDirectory.Open(disk, "data", Self);
-            if (again.Identity.Mark == before)
+            disk.SimulatePowerLoss(new SeededRandom((ulong)operations));
+            using var reopened = MemberDirectory.Open(disk, "data", Self);
+            if (reopened.Identity.DirectoryId == oldDirectoryId)
             {
                 Assert.InRange(operations, 0, 4); // Nothing has happened: the member asks again.
-                again.OpenStorage(new WalOptions()).Dispose();
+                reopened.OpenStorage(new WalOptions()).Dispose();
                 continue;
             }
 
-            Assert.Null(again.Identity.Roster);
-            again.Keep(Formation.FormAtOnce(Guid.NewGuid(), [Self], () => again.Identity.Mark)[0]); // Another cluster would refuse a log of before.
-            Assert.Equal(1UL, again.OpenStorage(new WalOptions()).Recovered.Start.Record);
+            Assert.Null(reopened.Identity.Configuration);
+            reopened.UpdateIdentity(
+                BootstrapMachine.CreateClusterIdentities(Guid.NewGuid(), [Self], () => reopened.Identity.DirectoryId)[0]
+            ); // Another cluster would refuse a log of before.
+            Assert.Equal(1UL, reopened.OpenStorage(new WalOptions()).RecoveredState.IncarnationRecord.RecordNumber);
         }
     }
 
     [Fact]
-    public void A_directory_is_one_members_and_locked_while_it_is_open()
+    public void Directory_belongs_to_one_member_and_is_locked_while_open()
     {
         var disk = new MemoryDisk();
         using (MemberDirectory.Open(disk, "data", Self))

@@ -17,129 +17,165 @@ public sealed class MemberHostTests : IDisposable
     private static readonly TimeSpan LongDeadline = TimeSpan.FromHours(1);
 
     private readonly MemoryDisk _disk = new();
-    private readonly LoggedLines _lines = new();
+    private readonly RecordingLogger _logs = new();
     private readonly FakeTimeProvider _time = new();
 
     [Fact]
-    public async Task Who_waits_for_a_leader_when_the_member_stops_gets_an_answer()
+    public async Task Stopping_fails_requests_that_wait_for_a_leader()
     {
-        await using var host = Start(members: 3);
-        var command = host.SubmitAsync(Principal.System, new NextCommand("a"), session: null, LongDeadline);
+        await using var host = StartNewHost(members: 3);
+        var command = host.SubmitAsync(Principal.System, new NextIdsCommand("a"), session: null, LongDeadline);
         var read = host.ReadAsync(_ => true, local: false, LongDeadline);
         await host.ReadAsync(_ => true, local: true, LongDeadline); // By now both were turned.
         await host.StopAsync();
         Assert.Equal(
-            FailureKind.NotDone,
-            (await command.WaitAsync(Reports.Limit, TestContext.Current.CancellationToken)).Failure!.Value.Kind
+            FailureKind.Unavailable,
+            (await command.WaitAsync(MemberInputRecorder.DefaultTimeout, TestContext.Current.CancellationToken))
+                .Failure!
+                .Value
+                .Kind
         );
-        Assert.NotNull((await read.WaitAsync(Reports.Limit, TestContext.Current.CancellationToken)).Failure);
-        Assert.Null(await host.Ended);
+        Assert.NotNull(
+            (await read.WaitAsync(MemberInputRecorder.DefaultTimeout, TestContext.Current.CancellationToken)).Failure
+        );
+        Assert.Null(await host.Stopped);
     }
 
     /// <summary>
     /// One command is on its way to the disk, another one was not looked at yet, when the disk fails.
     /// </summary>
     [Fact]
-    public async Task Commands_before_and_behind_a_failure_of_the_disk_get_an_answer()
+    public async Task Disk_failure_fails_in_flight_and_queued_commands()
     {
-        var watched = new WatchedDisk(_disk);
-        await using var host = Start(members: 1, watched);
+        var observableDisk = new ObservableDisk(_disk);
+        await using var host = StartNewHost(members: 1, observableDisk);
         Assert.Equal(
             1,
-            (await host.SubmitAsync(Principal.System, new NextCommand("a"), session: null, LongDeadline)).Result.First
+            (await host.SubmitAsync(Principal.System, new NextIdsCommand("a"), session: null, LongDeadline))
+                .Result
+                .FirstValue
         );
 
-        var (flushes, fail) = (NewSignal(), new ManualResetEventSlim());
-        watched.OnFlush = () =>
+        var (flushStarted, failFlush) = (CreateSignal(), new ManualResetEventSlim());
+        observableDisk.OnFlush = () =>
         {
-            flushes.TrySetResult();
-            fail.Wait();
+            flushStarted.TrySetResult();
+            failFlush.Wait();
             throw new IOException("The disk is gone.");
         };
-        var under = host.SubmitAsync(Principal.System, new NextCommand("a"), session: null, LongDeadline);
-        await flushes.Task.WaitAsync(Reports.Limit, TestContext.Current.CancellationToken);
+        var inFlight = host.SubmitAsync(Principal.System, new NextIdsCommand("a"), session: null, LongDeadline);
+        await flushStarted.Task.WaitAsync(MemberInputRecorder.DefaultTimeout, TestContext.Current.CancellationToken);
 
-        var (turning, goOn) = (NewSignal(), new ManualResetEventSlim());
-        var holding = host.ReadAsync(
+        var (stepStarted, resumeStep) = (CreateSignal(), new ManualResetEventSlim());
+        var blockingRead = host.ReadAsync(
             _ =>
             {
-                turning.TrySetResult();
-                goOn.Wait();
+                stepStarted.TrySetResult();
+                resumeStep.Wait();
                 return true;
             },
             local: true,
             LongDeadline
         );
-        await turning.Task.WaitAsync(Reports.Limit, TestContext.Current.CancellationToken);
-        var behind = host.SubmitAsync(Principal.System, new NextCommand("a"), session: null, LongDeadline);
-        fail.Set();
+        await stepStarted.Task.WaitAsync(MemberInputRecorder.DefaultTimeout, TestContext.Current.CancellationToken);
+        var queued = host.SubmitAsync(Principal.System, new NextIdsCommand("a"), session: null, LongDeadline);
+        failFlush.Set();
         Assert.Contains(
             "The disk is gone.",
-            await host.Ended.WaitAsync(Reports.Limit, TestContext.Current.CancellationToken),
+            await host.Stopped.WaitAsync(MemberInputRecorder.DefaultTimeout, TestContext.Current.CancellationToken),
             StringComparison.Ordinal
         );
-        goOn.Set();
+        resumeStep.Set();
 
         Assert.Equal(
-            FailureKind.Unknown,
-            (await under.WaitAsync(Reports.Limit, TestContext.Current.CancellationToken)).Failure!.Value.Kind
+            FailureKind.OutcomeUnknown,
+            (await inFlight.WaitAsync(MemberInputRecorder.DefaultTimeout, TestContext.Current.CancellationToken))
+                .Failure!
+                .Value
+                .Kind
         );
         Assert.Equal(
-            FailureKind.NotDone,
-            (await behind.WaitAsync(Reports.Limit, TestContext.Current.CancellationToken)).Failure!.Value.Kind
+            FailureKind.Unavailable,
+            (await queued.WaitAsync(MemberInputRecorder.DefaultTimeout, TestContext.Current.CancellationToken))
+                .Failure!
+                .Value
+                .Kind
         );
-        Assert.True((await holding).Value);
-        var late = await host.SubmitAsync(Principal.System, new NextCommand("a"), session: null, LongDeadline);
-        Assert.Contains("stopping", late.Failure!.Value.Reason, StringComparison.Ordinal);
+        Assert.True((await blockingRead).Value);
+        var afterStop = await host.SubmitAsync(Principal.System, new NextIdsCommand("a"), session: null, LongDeadline);
+        Assert.Contains("stopping", afterStop.Failure!.Value.Reason, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task A_command_that_breaks_a_rule_is_its_callers_mistake_and_the_member_goes_on()
+    public async Task Invalid_command_throws_without_stopping_the_member()
     {
-        await using var host = Start(members: 1);
+        await using var host = StartNewHost(members: 1);
         await Assert.ThrowsAsync<ArgumentException>(() =>
-            host.SubmitAsync(Principal.System, new NextCommand("a", Count: -1), session: null, LongDeadline)
+            host.SubmitAsync(Principal.System, new NextIdsCommand("a", Count: -1), session: null, LongDeadline)
         );
         Assert.Equal(
             1,
-            (await host.SubmitAsync(Principal.System, new NextCommand("a"), session: null, LongDeadline)).Result.First
+            (await host.SubmitAsync(Principal.System, new NextIdsCommand("a"), session: null, LongDeadline))
+                .Result
+                .FirstValue
         );
     }
 
     [Fact]
-    public async Task A_peer_of_another_cluster_is_told_once_a_minute_and_shown_as_long_as_it_comes()
+    public async Task Peer_of_another_cluster_is_rejected_and_logged_once_a_minute()
     {
-        await using var host = Start(members: 3);
-        var stranger = Formed(3)[1];
-        var hello = new Hello(new MemberId(2), new MemberId(1), stranger.Mark, stranger.Roster);
-        for (var dialed = 0; dialed < 5; dialed++)
+        await using var host = StartNewHost(members: 3);
+        var foreignIdentity = CreateIdentities(3)[1];
+        var handshake = new Handshake(
+            new MemberId(2),
+            new MemberId(1),
+            foreignIdentity.DirectoryId,
+            foreignIdentity.Configuration
+        );
+        for (var attempt = 0; attempt < 5; attempt++)
         {
-            Assert.NotNull(((IPeerHost)host).Take(hello));
+            Assert.NotNull(((IPeerHost)host).HandleHandshake(handshake));
         }
 
-        var line = Assert.Single(Refusals());
-        Assert.Contains($"{stranger.Roster!.Cluster}", line, StringComparison.Ordinal);
+        var line = Assert.Single(GetRejectionWarnings());
+        Assert.Contains($"{foreignIdentity.Configuration!.ClusterId}", line, StringComparison.Ordinal);
         Assert.EndsWith("is data.", line, StringComparison.Ordinal);
-        Assert.Contains("belongs to cluster", host.LastRefusal, StringComparison.Ordinal);
+        Assert.Contains("belongs to cluster", host.PeerRejectionReason, StringComparison.Ordinal);
 
         _time.Advance(TimeSpan.FromSeconds(61));
-        ((IPeerHost)host).Take(hello);
-        Assert.Equal(2, Refusals().Count);
-        var own = MemberDirectoryOf(host);
+        ((IPeerHost)host).HandleHandshake(handshake);
+        Assert.Equal(2, GetRejectionWarnings().Count);
+        var identity = GetIdentity(host);
         Assert.Null(
-            ((IPeerHost)host).Take(
-                new Hello(new MemberId(2), new MemberId(1), own.Roster![2]!.Mark, own.Roster, default(Incarnation))
+            ((IPeerHost)host).HandleHandshake(
+                new Handshake(
+                    new MemberId(2),
+                    new MemberId(1),
+                    identity.Configuration![2]!.DirectoryId,
+                    identity.Configuration,
+                    default(IncarnationRecord)
+                )
             )
         );
-        Assert.Null(host.LastRefusal);
+        Assert.Null(host.PeerRejectionReason);
     }
 
     [Fact]
-    public async Task A_program_that_knows_less_than_the_cluster_uses_is_told_to_be_updated()
+    public async Task Peer_below_the_cluster_feature_level_is_asked_to_upgrade()
     {
-        await using var host = Start(members: 1);
-        var old = new Hello(new MemberId(2), new MemberId(1), Guid.NewGuid(), Roster: null, Level: FeatureLevel.First);
-        Assert.DoesNotContain("Update it.", ((IPeerHost)host).Take(old), StringComparison.Ordinal);
+        await using var host = StartNewHost(members: 1);
+        var outdatedHandshake = new Handshake(
+            new MemberId(2),
+            new MemberId(1),
+            Guid.NewGuid(),
+            Configuration: null,
+            MaxFeatureLevel: FeatureLevel.Initial
+        );
+        Assert.DoesNotContain(
+            "Update it.",
+            ((IPeerHost)host).HandleHandshake(outdatedHandshake),
+            StringComparison.Ordinal
+        );
         Assert.Equal(
             CommandStatus.Ok,
             (
@@ -153,51 +189,56 @@ public sealed class MemberHostTests : IDisposable
                 .Result
                 .Status
         );
-        Assert.EndsWith("Update it.", ((IPeerHost)host).Take(old), StringComparison.Ordinal);
+        Assert.EndsWith("Update it.", ((IPeerHost)host).HandleHandshake(outdatedHandshake), StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task A_member_over_an_older_copy_of_its_directory_takes_no_part_also_after_a_restart_until_the_newest_is_back()
+    public async Task Member_with_a_rolled_back_directory_stays_inactive_across_restarts()
     {
         MemoryDisk copy;
-        Incarnation acknowledged;
-        await using (var host = Start(members: 3))
+        IncarnationRecord acknowledged;
+        await using (var host = StartNewHost(members: 3))
         {
             copy = _disk.Copy();
         }
 
-        await using (var host = StartAgain(members: 3))
+        await using (var host = StartExistingHost(members: 3))
         {
-            acknowledged = Assert.IsType<Incarnation>(
-                MemberDirectory.Open(_disk.Copy(), "data", new MemberId(1)).Identity.Starts[^1]
+            acknowledged = Assert.IsType<IncarnationRecord>(
+                MemberDirectory.Open(_disk.Copy(), "data", new MemberId(1)).Identity.Incarnations[^1]
             );
         }
 
-        copy.Kill();
-        await using (var host = StartAgain(members: 3, copy))
+        copy.SimulateProcessKill();
+        await using (var host = StartExistingHost(members: 3, copy))
         {
-            var waits = host.SubmitAsync(Principal.System, new NextCommand("a"), session: null, LongDeadline);
-            Assert.NotNull(((IPeerHost)host).Take(HelloOf(host, acknowledged)));
-            Assert.Equal(FailureKind.NotDone, (await waits).Failure!.Value.Kind);
+            var pendingCommand = host.SubmitAsync(
+                Principal.System,
+                new NextIdsCommand("a"),
+                session: null,
+                LongDeadline
+            );
+            Assert.NotNull(((IPeerHost)host).HandleHandshake(CreatePeerHandshake(host, acknowledged)));
+            Assert.Equal(FailureKind.Unavailable, (await pendingCommand).Failure!.Value.Kind);
             Assert.Contains(
                 "older copy",
-                (await host.SubmitAsync(Principal.System, new NextCommand("a"), session: null, LongDeadline))
+                (await host.SubmitAsync(Principal.System, new NextIdsCommand("a"), session: null, LongDeadline))
                     .Failure!
                     .Value
                     .Reason,
                 StringComparison.Ordinal
             );
-            Assert.Contains("older copy", Assert.Single(_lines.From(LogLevel.Error)), StringComparison.Ordinal);
-            Assert.Equal(FormationState.OldCopy, host.FormationState);
-            Assert.False(host.Ended.IsCompleted);
+            Assert.Contains("older copy", Assert.Single(_logs.GetMessages(LogLevel.Error)), StringComparison.Ordinal);
+            Assert.Equal(BootstrapState.RolledBack, host.BootstrapState);
+            Assert.False(host.Stopped.IsCompleted);
         }
 
-        await using (var host = new MemberHost(Options(3), _lines, copy, _time))
+        await using (var host = new MemberHost(CreateOptions(3), _logs, copy, _time))
         {
             host.Start();
             Assert.Contains(
                 "older copy",
-                (await host.SubmitAsync(Principal.System, new NextCommand("a"), session: null, LongDeadline))
+                (await host.SubmitAsync(Principal.System, new NextIdsCommand("a"), session: null, LongDeadline))
                     .Failure!
                     .Value
                     .Reason,
@@ -205,248 +246,292 @@ public sealed class MemberHostTests : IDisposable
             );
         }
 
-        await using var newest = StartAgain(members: 3);
-        Assert.Null(((IPeerHost)newest).Take(HelloOf(newest, acknowledged)));
+        await using var upToDateHost = StartExistingHost(members: 3);
+        Assert.Null(((IPeerHost)upToDateHost).HandleHandshake(CreatePeerHandshake(upToDateHost, acknowledged)));
     }
 
     [Fact]
-    public async Task A_damaged_directory_stays_as_it_is_until_another_one_is_awaited_and_then_the_member_begins_anew()
+    public async Task Corrupt_directory_is_reset_only_when_a_new_generation_is_expected()
     {
-        await Start(members: 3).DisposeAsync();
+        await StartNewHost(members: 3).DisposeAsync();
         _disk.FlipBits("wal-0000000000000001.log", 100, 1);
-        await using var host = StartAgain(members: 3);
-        var before = ((IPeerHost)host).HelloTo(new MemberId(2));
-        Assert.True(before.IsDamaged);
-        Assert.NotNull(((IPeerHost)host).Take(HelloOf(host, default)));
+        await using var host = StartExistingHost(members: 3);
+        var corruptHandshake = ((IPeerHost)host).BeginHandshake(new MemberId(2));
+        Assert.True(corruptHandshake.IsCorrupt);
+        Assert.NotNull(((IPeerHost)host).HandleHandshake(CreatePeerHandshake(host, default)));
         Assert.Contains(
             "is damaged at offset 64",
-            (await host.SubmitAsync(Principal.System, new NextCommand("a"), session: null, LongDeadline))
+            (await host.SubmitAsync(Principal.System, new NextIdsCommand("a"), session: null, LongDeadline))
                 .Failure!
                 .Value
                 .Reason,
             StringComparison.Ordinal
         );
-        Assert.Contains("wal-0000000000000001.log", _disk.List());
+        Assert.Contains("wal-0000000000000001.log", _disk.ListFiles());
 
-        var awaited = before.Roster!.With(
-            before.Roster[1]! with
+        var nextConfiguration = corruptHandshake.Configuration!.WithMember(
+            corruptHandshake.Configuration[1]! with
             {
-                Id = new MemberId(1, Life: 1),
-                Mark = Guid.Empty,
-                Votes = false,
+                Id = new MemberId(1, Generation: 1),
+                DirectoryId = Guid.Empty,
+                IsVoter = false,
             }
         );
-        ((IPeerHost)host).Take(HelloOf(host, default) with { Roster = awaited });
-        await _lines.WaitForAsync(LogLevel.Warning, "the member begins anew");
-        var anew = ((IPeerHost)host).HelloTo(new MemberId(2));
-        Assert.Equal((null, false, false), (anew.Roster, anew.IsDamaged, anew.Mark == before.Mark));
-
-        ((IPeerHost)host).Take(
-            new Hello(
-                new MemberId(2),
-                new MemberId(1),
-                awaited[2]!.Mark,
-                awaited.With(awaited[1]! with { Mark = anew.Mark }),
-                default(Incarnation)
+        ((IPeerHost)host).HandleHandshake(
+            CreatePeerHandshake(host, default) with
+            {
+                Configuration = nextConfiguration,
+            }
+        );
+        await _logs.WaitForAsync(LogLevel.Warning, "the member begins anew");
+        var resetHandshake = ((IPeerHost)host).BeginHandshake(new MemberId(2));
+        Assert.Equal(
+            (null, false, false),
+            (
+                resetHandshake.Configuration,
+                resetHandshake.IsCorrupt,
+                resetHandshake.DirectoryId == corruptHandshake.DirectoryId
             )
         );
-        await _lines.WaitForAsync(LogLevel.Information, "Member 1 has joined cluster");
-        Assert.Equal(FormationState.Formed, host.FormationState);
+
+        ((IPeerHost)host).HandleHandshake(
+            new Handshake(
+                new MemberId(2),
+                new MemberId(1),
+                nextConfiguration[2]!.DirectoryId,
+                nextConfiguration.WithMember(nextConfiguration[1]! with { DirectoryId = resetHandshake.DirectoryId }),
+                default(IncarnationRecord)
+            )
+        );
+        await _logs.WaitForAsync(LogLevel.Information, "Member 1 has joined cluster");
+        Assert.Equal(BootstrapState.Bootstrapped, host.BootstrapState);
     }
 
     [Fact]
-    public async Task A_damaged_directory_without_which_there_is_no_majority_ends_the_member_and_is_left_alone()
+    public async Task Corrupt_directory_needed_for_quorum_stops_the_member_and_is_preserved()
     {
-        await Start(members: 1).DisposeAsync();
+        await StartNewHost(members: 1).DisposeAsync();
         _disk.FlipBits("wal-0000000000000001.log", 100, 1);
-        await using var host = new MemberHost(Options(1), _lines, _disk, _time);
+        await using var host = new MemberHost(CreateOptions(1), _logs, _disk, _time);
         host.Start();
         Assert.Contains(
             "is damaged at offset 64",
-            await host.Ended.WaitAsync(Reports.Limit, TestContext.Current.CancellationToken),
+            await host.Stopped.WaitAsync(MemberInputRecorder.DefaultTimeout, TestContext.Current.CancellationToken),
             StringComparison.Ordinal
         );
-        Assert.Contains("wal-0000000000000001.log", _disk.List());
+        Assert.Contains("wal-0000000000000001.log", _disk.ListFiles());
     }
 
     [Fact]
-    public async Task A_member_whose_disk_hangs_stops_and_lets_go_of_its_directory_once_the_disk_answers()
+    public async Task Stops_despite_a_hung_disk_and_unlocks_the_directory_when_it_recovers()
     {
-        var watched = new WatchedDisk(_disk);
-        var host = Start(members: 1, watched);
+        var observableDisk = new ObservableDisk(_disk);
+        var host = StartNewHost(members: 1, observableDisk);
         Assert.Equal(
             1,
-            (await host.SubmitAsync(Principal.System, new NextCommand("a"), session: null, LongDeadline)).Result.First
+            (await host.SubmitAsync(Principal.System, new NextIdsCommand("a"), session: null, LongDeadline))
+                .Result
+                .FirstValue
         );
-        var (hangs, answers) = (NewSignal(), new ManualResetEventSlim());
-        watched.OnFlush = () =>
+        var (flushStarted, resumeFlush) = (CreateSignal(), new ManualResetEventSlim());
+        observableDisk.OnFlush = () =>
         {
-            hangs.TrySetResult();
-            answers.Wait();
+            flushStarted.TrySetResult();
+            resumeFlush.Wait();
         };
-        var under = host.SubmitAsync(Principal.System, new NextCommand("a"), session: null, LongDeadline);
-        await hangs.Task.WaitAsync(Reports.Limit, TestContext.Current.CancellationToken);
-        await host.DisposeAsync().AsTask().WaitAsync(Reports.Limit, TestContext.Current.CancellationToken);
+        var inFlight = host.SubmitAsync(Principal.System, new NextIdsCommand("a"), session: null, LongDeadline);
+        await flushStarted.Task.WaitAsync(MemberInputRecorder.DefaultTimeout, TestContext.Current.CancellationToken);
+        await host.DisposeAsync()
+            .AsTask()
+            .WaitAsync(MemberInputRecorder.DefaultTimeout, TestContext.Current.CancellationToken);
         Assert.Equal(
-            FailureKind.Unknown,
-            (await under.WaitAsync(Reports.Limit, TestContext.Current.CancellationToken)).Failure!.Value.Kind
+            FailureKind.OutcomeUnknown,
+            (await inFlight.WaitAsync(MemberInputRecorder.DefaultTimeout, TestContext.Current.CancellationToken))
+                .Failure!
+                .Value
+                .Kind
         );
-        Assert.Throws<DirectoryLockedException>(() => StorageLock.Take(_disk));
+        Assert.Throws<DirectoryLockedException>(() => StorageLock.Acquire(_disk));
 
-        answers.Set();
-        var began = Stopwatch.GetTimestamp();
+        resumeFlush.Set();
+        var startedAt = Stopwatch.GetTimestamp();
         while (_disk.TryLock(StorageLock.FileName) is null)
         {
-            Assert.True(Stopwatch.GetElapsedTime(began) < Reports.Limit, "The directory stays locked.");
+            Assert.True(
+                Stopwatch.GetElapsedTime(startedAt) < MemberInputRecorder.DefaultTimeout,
+                "The directory stays locked."
+            );
             await Task.Yield();
         }
     }
 
     /// <summary>A caller that counts how often it is told.</summary>
-    private sealed class Counting : ICommandCaller
+    private sealed class CountingCallback : ICommandCallback
     {
-        public int Told { get; private set; }
+        public int CallCount { get; private set; }
 
-        public void Done(in CommandResult result) => Told++;
+        public void OnCompleted(in CommandResult result) => CallCount++;
 
-        public void Failed(in Failure failure) => Told++;
+        public void OnFailed(in Failure failure) => CallCount++;
     }
 
     [Fact]
-    public async Task When_a_turn_breaks_everybody_is_told_once()
+    public async Task Failed_step_notifies_every_caller_exactly_once()
     {
-        await using var host = Start(members: 3);
-        var (turning, goOn) = (NewSignal(), new ManualResetEventSlim());
-        var holding = host.ReadAsync(
+        await using var host = StartNewHost(members: 3);
+        var (stepStarted, resumeStep) = (CreateSignal(), new ManualResetEventSlim());
+        var blockingRead = host.ReadAsync(
             _ =>
             {
-                turning.TrySetResult();
-                goOn.Wait();
+                stepStarted.TrySetResult();
+                resumeStep.Wait();
                 return true;
             },
             local: true,
             LongDeadline
         );
-        await turning.Task.WaitAsync(Reports.Limit, TestContext.Current.CancellationToken);
+        await stepStarted.Task.WaitAsync(MemberInputRecorder.DefaultTimeout, TestContext.Current.CancellationToken);
 
-        var callers = new Counting[] { new(), new(), new() };
+        var callers = new CountingCallback[] { new(), new(), new() };
         var term = new Term(1000);
-        Assert.Null(host.TrySubmit(callers[0], Principal.System, new NextCommand("a"), session: null, LongDeadline));
-        await ((IPeerHost)host).TakeAsync(new MemberId(2), new Heartbeat(term, default, 1));
-        Assert.Null(host.TrySubmit(callers[1], Principal.System, new NextCommand("a"), session: null, LongDeadline));
-        await ((IPeerHost)host).TakeAsync(new MemberId(3), new Heartbeat(term, default, 1));
-        Assert.Null(host.TrySubmit(callers[2], Principal.System, new NextCommand("a"), session: null, LongDeadline));
-        goOn.Set();
-        Assert.True((await holding).Value);
+        Assert.Null(host.TrySubmit(callers[0], Principal.System, new NextIdsCommand("a"), session: null, LongDeadline));
+        await ((IPeerHost)host).HandleMessageAsync(new MemberId(2), new Heartbeat(term, default, 1));
+        Assert.Null(host.TrySubmit(callers[1], Principal.System, new NextIdsCommand("a"), session: null, LongDeadline));
+        await ((IPeerHost)host).HandleMessageAsync(new MemberId(3), new Heartbeat(term, default, 1));
+        Assert.Null(host.TrySubmit(callers[2], Principal.System, new NextIdsCommand("a"), session: null, LongDeadline));
+        resumeStep.Set();
+        Assert.True((await blockingRead).Value);
         Assert.Contains(
             "Two leaders",
-            await host.Ended.WaitAsync(Reports.Limit, TestContext.Current.CancellationToken),
+            await host.Stopped.WaitAsync(MemberInputRecorder.DefaultTimeout, TestContext.Current.CancellationToken),
             StringComparison.Ordinal
         );
         await host.StopAsync();
-        Assert.Equal([1, 1, 1], callers.Select(caller => caller.Told));
+        Assert.Equal([1, 1, 1], callers.Select(caller => caller.CallCount));
     }
 
     [Fact]
-    public async Task A_member_that_starts_on_a_full_disk_goes_on_when_there_is_room()
+    public async Task Startup_on_a_full_disk_resumes_when_space_is_freed()
     {
-        await Start(members: 1).DisposeAsync();
+        await StartNewHost(members: 1).DisposeAsync();
         _disk.CapacityBytes = 0;
-        await using var host = new MemberHost(Options(1), _lines, _disk, _time);
+        await using var host = new MemberHost(CreateOptions(1), _logs, _disk, _time);
         host.Start();
         Assert.Equal(
-            FailureKind.NotDone,
-            (await host.SubmitAsync(Principal.System, new NextCommand("a"), session: null, LongDeadline))
+            FailureKind.Unavailable,
+            (await host.SubmitAsync(Principal.System, new NextIdsCommand("a"), session: null, LongDeadline))
                 .Failure!
                 .Value
                 .Kind
         );
         _disk.CapacityBytes = long.MaxValue;
-        await host.Running.WaitAsync(Reports.Limit, TestContext.Current.CancellationToken);
+        await host.Started.WaitAsync(MemberInputRecorder.DefaultTimeout, TestContext.Current.CancellationToken);
         Assert.Equal(
             1,
-            (await host.SubmitAsync(Principal.System, new NextCommand("a"), session: null, LongDeadline)).Result.First
+            (await host.SubmitAsync(Principal.System, new NextIdsCommand("a"), session: null, LongDeadline))
+                .Result
+                .FirstValue
         );
     }
 
     [Fact]
-    public async Task A_peer_that_stays_out_of_reach_is_one_warning()
+    public async Task Unreachable_peer_logs_one_warning()
     {
-        await using var host = Start(members: 2);
-        await _lines.WaitForAsync(LogLevel.Debug, "Not connected to member 2");
-        Assert.Empty(_lines.From(LogLevel.Warning));
-        for (var waited = 0; waited < 3; waited++)
+        await using var host = StartNewHost(members: 2);
+        await _logs.WaitForAsync(LogLevel.Debug, "Not connected to member 2");
+        Assert.Empty(_logs.GetMessages(LogLevel.Warning));
+        for (var attempt = 0; attempt < 3; attempt++)
         {
             _time.Advance(TimeSpan.FromSeconds(6));
-            await _lines.WaitForAsync(LogLevel.Warning, "Member 2 at 127.0.0.1:1 is out of reach for");
+            await _logs.WaitForAsync(LogLevel.Warning, "Member 2 at 127.0.0.1:1 is out of reach for");
         }
 
-        Assert.Single(_lines.From(LogLevel.Warning));
+        Assert.Single(_logs.GetMessages(LogLevel.Warning));
     }
 
     [Fact]
-    public async Task A_new_directory_without_bootstrap_is_one_warning_and_with_it_none()
+    public async Task New_directory_logs_a_warning_only_without_bootstrap()
     {
-        await using (var host = new MemberHost(Options(3), _lines, new MemoryDisk(), _time))
+        await using (var host = new MemberHost(CreateOptions(3), _logs, new MemoryDisk(), _time))
         {
             host.Start();
-            Assert.Contains("--bootstrap", Assert.Single(_lines.From(LogLevel.Warning)), StringComparison.Ordinal);
+            Assert.Contains(
+                "--bootstrap",
+                Assert.Single(_logs.GetMessages(LogLevel.Warning)),
+                StringComparison.Ordinal
+            );
         }
 
-        await using var forming = new MemberHost(Options(3) with { Bootstrap = true }, _lines, new MemoryDisk(), _time);
-        forming.Start();
-        Assert.NotNull(
-            ((IPeerHost)forming).Take(new Hello(new MemberId(2), new MemberId(1), Guid.NewGuid(), Roster: null))
+        await using var bootstrapping = new MemberHost(
+            CreateOptions(3) with
+            {
+                Bootstrap = true,
+            },
+            _logs,
+            new MemoryDisk(),
+            _time
         );
-        Assert.Single(_lines.From(LogLevel.Warning));
-        Assert.Null(forming.LastRefusal);
+        bootstrapping.Start();
+        Assert.NotNull(
+            ((IPeerHost)bootstrapping).HandleHandshake(
+                new Handshake(new MemberId(2), new MemberId(1), Guid.NewGuid(), Configuration: null)
+            )
+        );
+        Assert.Single(_logs.GetMessages(LogLevel.Warning));
+        Assert.Null(bootstrapping.PeerRejectionReason);
     }
 
-    public void Dispose() => _lines.Dispose();
+    public void Dispose() => _logs.Dispose();
 
-    private MemberHost Start(int members, IDisk? disk = null)
+    private MemberHost StartNewHost(int members, IDisk? disk = null)
     {
         using (var directory = MemberDirectory.Open(_disk, "data", new MemberId(1)))
         {
-            directory.Keep(Formed(members)[0]);
+            directory.UpdateIdentity(CreateIdentities(members)[0]);
         }
 
-        return StartAgain(members, disk);
+        return StartExistingHost(members, disk);
     }
 
-    private MemberHost StartAgain(int members, IDisk? disk = null)
+    private MemberHost StartExistingHost(int members, IDisk? disk = null)
     {
-        var host = new MemberHost(Options(members), _lines, disk ?? _disk, _time);
+        var host = new MemberHost(CreateOptions(members), _logs, disk ?? _disk, _time);
         host.Start();
-        host.Running.WaitAsync(Reports.Limit).GetAwaiter().GetResult();
+        host.Started.WaitAsync(MemberInputRecorder.DefaultTimeout).GetAwaiter().GetResult();
         return host;
     }
 
-    private static IReadOnlyList<DirectoryIdentity> Formed(int members) =>
-        Formation.FormAtOnce(
+    private static IReadOnlyList<DirectoryIdentity> CreateIdentities(int members) =>
+        BootstrapMachine.CreateClusterIdentities(
             Guid.NewGuid(),
             [.. Enumerable.Range(1, members).Select(id => new MemberId(id))],
             Guid.NewGuid
         );
 
     /// <summary>What member 2 greets with when it remembers a start of this member.</summary>
-    private static Hello HelloOf(MemberHost host, Incarnation remembered)
+    private static Handshake CreatePeerHandshake(MemberHost host, IncarnationRecord lastKnownIncarnation)
     {
-        var own = MemberDirectoryOf(host);
-        return new Hello(new MemberId(2), new MemberId(1), own.Roster![2]!.Mark, own.Roster, remembered);
+        var identity = GetIdentity(host);
+        return new Handshake(
+            new MemberId(2),
+            new MemberId(1),
+            identity.Configuration![2]!.DirectoryId,
+            identity.Configuration,
+            lastKnownIncarnation
+        );
     }
 
-    private static DirectoryIdentity MemberDirectoryOf(MemberHost host)
+    private static DirectoryIdentity GetIdentity(MemberHost host)
     {
-        var hello = ((IPeerHost)host).HelloTo(new MemberId(2));
-        return new DirectoryIdentity(hello.From, hello.Mark, hello.Roster);
+        var handshake = ((IPeerHost)host).BeginHandshake(new MemberId(2));
+        return new DirectoryIdentity(handshake.From, handshake.DirectoryId, handshake.Configuration);
     }
 
     /// <summary>Options of member 1; nobody listens at the addresses of the others.</summary>
-    private static MemberHostOptions Options(int members) =>
+    private static MemberHostOptions CreateOptions(int members) =>
         new()
         {
-            Self = 1,
+            SelfId = 1,
             Members =
             [
                 .. Enumerable
@@ -456,8 +541,12 @@ public sealed class MemberHostTests : IDisposable
             DataDirectory = "data",
         };
 
-    private static TaskCompletionSource NewSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private static TaskCompletionSource CreateSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    private IReadOnlyList<string> Refusals() =>
-        [.. _lines.From(LogLevel.Warning).Where(line => line.StartsWith("Refused member", StringComparison.Ordinal))];
+    private IReadOnlyList<string> GetRejectionWarnings() =>
+        [
+            .. _logs
+                .GetMessages(LogLevel.Warning)
+                .Where(line => line.StartsWith("Refused member", StringComparison.Ordinal)),
+        ];
 }

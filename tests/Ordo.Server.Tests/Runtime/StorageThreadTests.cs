@@ -8,42 +8,42 @@ namespace Ordo.Server.Tests.Runtime;
 public sealed class StorageThreadTests
 {
     private readonly MemoryDisk _disk = new();
-    private readonly Reports _reports = new();
+    private readonly MemberInputRecorder _inputs = new();
     private readonly List<Exception> _failures = [];
 
     [Fact]
-    public async Task A_record_that_a_full_disk_has_no_room_for_is_written_when_there_is_room()
+    public async Task Record_blocked_by_a_full_disk_is_written_when_space_is_freed()
     {
-        var watched = new WatchedDisk(_disk);
-        using var storage = Storages.Open(watched);
+        var observableDisk = new ObservableDisk(_disk);
+        using var storage = TestStorage.Open(observableDisk);
         _disk.CapacityBytes = 0;
         var last = 1L;
-        for (; storage.TryWrite(Storages.Record(last)); last++)
+        for (; storage.TryWrite(TestStorage.CreateRecord(last)); last++)
         {
             storage.Flush();
         }
 
-        using (var thread = Start(storage))
+        using (var thread = StartThread(storage))
         {
-            thread.Write(Storages.Record(last));
-            await LookedForRoomAsync(watched);
-            await LookedForRoomAsync(watched); // The first look may have been for later; this one is for the record,
-            await LookedForRoomAsync(watched); // and before this one it was told what came of that.
-            Assert.Equal([new DiskRoomInput(HasRoom: false)], _reports.Rest());
+            thread.Write(TestStorage.CreateRecord(last));
+            await WaitForFreeSpaceCheckAsync(observableDisk);
+            await WaitForFreeSpaceCheckAsync(observableDisk); // The first look may have been for later; this one is for the record,
+            await WaitForFreeSpaceCheckAsync(observableDisk); // and before this one it was told what came of that.
+            Assert.Equal([new FreeSpaceInput(HasFreeSpace: false)], _inputs.Drain());
             _disk.CapacityBytes = long.MaxValue;
-            Assert.Equal(last, (await _reports.NextAsync<PersistedInput>()).Mark);
+            Assert.Equal(last, (await _inputs.ExpectNextAsync<PersistedInput>()).PersistId);
         }
 
         Assert.Empty(_failures);
     }
 
     [Fact]
-    public void What_was_given_is_written_and_sealed_when_the_thread_ends()
+    public void Disposal_writes_and_seals_pending_records()
     {
-        using var storage = Storages.Open(_disk);
-        using (var thread = Start(storage))
+        using var storage = TestStorage.Open(_disk);
+        using (var thread = StartThread(storage))
         {
-            thread.Write(Storages.Record(1));
+            thread.Write(TestStorage.CreateRecord(1));
         }
 
         var records = LogDump.Read(_disk).OfType<RecordItem>().ToList();
@@ -52,29 +52,32 @@ public sealed class StorageThreadTests
     }
 
     [Fact]
-    public async Task A_flush_that_fails_is_told_and_nothing_is_acknowledged()
+    public async Task Failed_flush_is_reported_and_nothing_is_acknowledged()
     {
-        using var storage = Storages.Open(_disk);
+        using var storage = TestStorage.Open(_disk);
         var failed = new TaskCompletionSource<Exception>(TaskCreationOptions.RunContinuationsAsynchronously);
-        using (var thread = new StorageThread(storage, new MemberMetrics(), "test", _reports.Take, failed.SetResult))
+        using (var thread = new StorageThread(storage, new MemberMetrics(), "test", _inputs.Record, failed.SetResult))
         {
-            _disk.FailAllAfter(0);
-            thread.Write(Storages.Record(1));
-            Assert.IsType<LogBrokenException>(
-                await failed.Task.WaitAsync(Reports.Limit, TestContext.Current.CancellationToken)
+            _disk.InjectPermanentFailure(0);
+            thread.Write(TestStorage.CreateRecord(1));
+            Assert.IsType<WalFailedException>(
+                await failed.Task.WaitAsync(MemberInputRecorder.DefaultTimeout, TestContext.Current.CancellationToken)
             );
         }
 
-        Assert.Empty(_reports.Rest());
+        Assert.Empty(_inputs.Drain());
     }
 
-    private StorageThread Start(MemberStorage storage) =>
-        new(storage, new MemberMetrics(), "test", _reports.Take, _failures.Add);
+    private StorageThread StartThread(MemberStorage storage) =>
+        new(storage, new MemberMetrics(), "test", _inputs.Record, _failures.Add);
 
-    private static async Task LookedForRoomAsync(WatchedDisk disk)
+    private static async Task WaitForFreeSpaceCheckAsync(ObservableDisk disk)
     {
-        var looked = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        disk.OnLookForRoom = () => looked.TrySetResult();
-        await looked.Task.WaitAsync(Reports.Limit, TestContext.Current.CancellationToken);
+        var freeSpaceChecked = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        disk.OnFreeSpaceCheck = () => freeSpaceChecked.TrySetResult();
+        await freeSpaceChecked.Task.WaitAsync(
+            MemberInputRecorder.DefaultTimeout,
+            TestContext.Current.CancellationToken
+        );
     }
 }

@@ -9,121 +9,121 @@ public sealed class OrdoFaultsTests : IAsyncLifetime
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
-    private ISequence Orders => _ordo.Client.Sequence("orders");
+    private ISequence Orders => _ordo.Client.GetSequence("orders");
 
     public async ValueTask InitializeAsync() => _ordo = await OrdoTestMember.StartAsync();
 
     public ValueTask DisposeAsync() => _ordo.DisposeAsync();
 
     [Fact]
-    public async Task Refused_calls_did_nothing()
+    public async Task Unavailable_calls_have_no_effect()
     {
-        _ordo.Faults.Refuse(2);
-        Assert.Equal(2, _ordo.Faults.Planned);
-        Assert.IsNotType<OrdoRefusedException>(await Assert.ThrowsAsync<OrdoNotDoneException>(NextAsync));
-        await Assert.ThrowsAsync<OrdoNotDoneException>(() =>
+        _ordo.Faults.FailAsUnavailable(2);
+        Assert.Equal(2, _ordo.Faults.PendingCount);
+        Assert.IsNotType<OrdoRejectedException>(await Assert.ThrowsAsync<OrdoUnavailableException>(NextAsync));
+        await Assert.ThrowsAsync<OrdoUnavailableException>(() =>
             Orders.CreateAsync(start: 7, cancellationToken: Cancellation)
         );
         Assert.Equal(1, await NextAsync());
     }
 
     [Fact]
-    public async Task Lost_requests_are_unknown_and_did_nothing()
+    public async Task Dropped_request_has_unknown_outcome_and_no_effect()
     {
-        _ordo.Faults.LoseRequests();
-        await Assert.ThrowsAsync<OrdoUnknownException>(() => NextAsync("k"));
-        Assert.Null(await Orders.GetKeyAsync("k", cancellationToken: Cancellation));
+        _ordo.Faults.DropRequests();
+        await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() => NextAsync("k"));
+        Assert.Null(await Orders.GetByIdempotencyKeyAsync("k", cancellationToken: Cancellation));
         Assert.Equal(1, await NextAsync("k"));
     }
 
     [Fact]
-    public async Task Lost_answers_are_unknown_and_took_effect_so_that_the_key_gets_the_same_id()
+    public async Task Dropped_response_takes_effect_and_a_retry_returns_the_same_ID()
     {
-        _ordo.Faults.LoseAnswers(2);
-        await Assert.ThrowsAsync<OrdoUnknownException>(() => NextAsync("k"));
-        await Assert.ThrowsAsync<OrdoUnknownException>(() => NextAsync());
-        var again = await Orders.NextAsync(1, "k", Cancellation);
-        Assert.Equal((1, true), (again.First, again.Repeated));
+        _ordo.Faults.DropResponses(2);
+        await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() => NextAsync("k"));
+        await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() => NextAsync());
+        var replayed = await Orders.NextAsync(1, "k", Cancellation);
+        Assert.Equal((1, true), (replayed.First, replayed.IsReplayed));
         Assert.Equal(3, await NextAsync());
     }
 
     [Fact]
-    public async Task Faults_are_used_up_in_their_order_and_reads_use_none()
+    public async Task Faults_are_consumed_in_order_and_not_by_reads()
     {
-        _ordo.Faults.LoseAnswers();
-        _ordo.Faults.Refuse();
+        _ordo.Faults.DropResponses();
+        _ordo.Faults.FailAsUnavailable();
         Assert.Null(await Orders.GetAsync(cancellationToken: Cancellation));
-        await Assert.ThrowsAsync<OrdoUnknownException>(() =>
+        await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() =>
             Orders.CreateAsync(start: 5, cancellationToken: Cancellation)
         );
-        await Assert.ThrowsAsync<OrdoNotDoneException>(() => Orders.RemoveAsync(Cancellation));
+        await Assert.ThrowsAsync<OrdoUnavailableException>(() => Orders.RemoveAsync(Cancellation));
         Assert.Equal(5, await NextAsync());
     }
 
     [Fact]
-    public async Task Wrong_arguments_use_no_fault()
+    public async Task Invalid_arguments_consume_no_fault()
     {
-        _ordo.Faults.Refuse();
+        _ordo.Faults.FailAsUnavailable();
         await Assert.ThrowsAsync<ArgumentOutOfRangeException>(async () => await Orders.NextAsync(0, Cancellation));
-        Assert.Equal(1, _ordo.Faults.Planned);
-        Assert.Throws<ArgumentOutOfRangeException>(() => _ordo.Faults.Refuse(0));
+        Assert.Equal(1, _ordo.Faults.PendingCount);
+        Assert.Throws<ArgumentOutOfRangeException>(() => _ordo.Faults.FailAsUnavailable(0));
     }
 
     [Fact]
-    public async Task A_held_call_goes_on_when_it_is_released_and_others_pass_it()
+    public async Task Paused_call_waits_for_Resume_without_blocking_others()
     {
-        var held = _ordo.Faults.Hold();
+        var paused = _ordo.Faults.PauseNextCall();
         var id = NextAsync();
-        await held.Arrived.WaitAsync(Cancellation);
+        await paused.WhenPaused.WaitAsync(Cancellation);
         Assert.Equal(1, await NextAsync());
         Assert.False(id.IsCompleted);
-        held.Release();
+        paused.Resume();
         Assert.Equal(2, await id);
     }
 
     [Fact]
-    public async Task A_held_call_that_is_cancelled_keeps_track_of_its_id()
+    public async Task Canceled_paused_call_still_reports_its_ID()
     {
-        var held = _ordo.Faults.Hold();
+        var paused = _ordo.Faults.PauseNextCall();
         using var cancellation = new CancellationTokenSource();
         var id = Orders.NextAsync(cancellation.Token).AsTask();
-        await held.Arrived.WaitAsync(Cancellation);
+        await paused.WhenPaused.WaitAsync(Cancellation);
         await cancellation.CancelAsync();
         var canceled = await Assert.ThrowsAsync<OrdoCanceledException>(() => id);
         Assert.False(canceled.Outcome.IsCompleted);
-        held.Release();
+        paused.Resume();
         Assert.Equal(new IdRange(1, 1), await canceled.Outcome);
     }
 
     [Fact]
-    public async Task Without_a_leader_nothing_is_done_until_it_is_back()
+    public async Task Leader_loss_makes_calls_unavailable_until_Reset()
     {
         Assert.Equal(1, await NextAsync());
         _ordo.Faults.LoseLeader();
-        await Assert.ThrowsAsync<OrdoNotDoneException>(() => NextAsync());
-        await Assert.ThrowsAsync<OrdoNotDoneException>(() => Orders.GetAsync(cancellationToken: Cancellation));
-        Assert.Equal(1, (await Orders.GetAsync(ReadLevel.Local, Cancellation))!.Last);
+        await Assert.ThrowsAsync<OrdoUnavailableException>(() => NextAsync());
+        await Assert.ThrowsAsync<OrdoUnavailableException>(() => Orders.GetAsync(cancellationToken: Cancellation));
+        Assert.Equal(1, (await Orders.GetAsync(ReadLevel.Local, Cancellation))!.LastId);
         var cluster = await _ordo.Client.DescribeClusterAsync(Cancellation);
-        Assert.Equal((null, "candidate"), (cluster.Leader, cluster.Members[0].Role));
-        _ordo.Faults.Heal();
+        Assert.Equal((null, "candidate"), (cluster.LeaderId, cluster.Members[0].Role));
+        _ordo.Faults.Reset();
         Assert.Equal(2, await NextAsync());
-        Assert.Equal(1, (await _ordo.Client.DescribeClusterAsync(Cancellation)).Leader);
+        Assert.Equal(1, (await _ordo.Client.DescribeClusterAsync(Cancellation)).LeaderId);
     }
 
     [Fact]
-    public async Task Healing_forgets_what_is_planned_and_releases_what_is_held()
+    public async Task Reset_clears_pending_faults_and_resumes_paused_calls()
     {
-        var held = _ordo.Faults.Hold();
-        _ordo.Faults.Refuse(3);
+        var paused = _ordo.Faults.PauseNextCall();
+        _ordo.Faults.FailAsUnavailable(3);
         var id = NextAsync();
-        await held.Arrived.WaitAsync(Cancellation);
-        _ordo.Faults.Heal();
+        await paused.WhenPaused.WaitAsync(Cancellation);
+        _ordo.Faults.Reset();
         Assert.Equal(1, await id);
-        Assert.Equal(0, _ordo.Faults.Planned);
+        Assert.Equal(0, _ordo.Faults.PendingCount);
         Assert.Equal(2, await NextAsync());
     }
 
     private Task<long> NextAsync() => NextAsync(null);
 
-    private Task<long> NextAsync(string? key) => Orders.NextAsync(key, Cancellation).AsTask();
+    private Task<long> NextAsync(string? idempotencyKey) => Orders.NextAsync(idempotencyKey, Cancellation).AsTask();
 }

@@ -10,24 +10,24 @@ public sealed class OrdoTestMemberTests : IAsyncLifetime
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
-    private ISequence Orders => _ordo.Client.Sequence("orders");
+    private ISequence Orders => _ordo.Client.GetSequence("orders");
 
     public async ValueTask InitializeAsync() => _ordo = await OrdoTestMember.StartAsync();
 
     public ValueTask DisposeAsync() => _ordo.DisposeAsync();
 
     [Fact]
-    public async Task It_gives_ids_in_order_and_each_test_has_its_own()
+    public async Task Each_instance_issues_its_own_consecutive_IDs()
     {
         await using var other = await OrdoTestMember.StartAsync();
         Assert.Equal(1, await Orders.NextAsync(Cancellation));
         Assert.Equal(new IdRange(2, 4), await Orders.NextAsync(3, Cancellation));
-        Assert.Equal(1, await other.Client.Sequence("orders").NextAsync(Cancellation));
-        Assert.Equal(4, (await Orders.GetAsync(cancellationToken: Cancellation))!.Last);
+        Assert.Equal(1, await other.Client.GetSequence("orders").NextAsync(Cancellation));
+        Assert.Equal(4, (await Orders.GetAsync(cancellationToken: Cancellation))!.LastId);
     }
 
     [Fact]
-    public async Task Many_callers_at_once_get_each_id_once()
+    public async Task Concurrent_callers_get_unique_IDs()
     {
         var ids = await Task.WhenAll(
             Enumerable.Range(0, 500).Select(_ => Task.Run(() => Orders.NextAsync(Cancellation).AsTask()))
@@ -36,45 +36,45 @@ public sealed class OrdoTestMemberTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task It_starts_hundred_times_without_leaving_anything()
+    public async Task Repeated_starts_leave_no_files()
     {
         var before = Directory.GetFileSystemEntries(AppContext.BaseDirectory).Length;
         for (var start = 0; start < 100; start++)
         {
             await using var fresh = await OrdoTestMember.StartAsync();
-            Assert.Equal(1, await fresh.Client.Sequence("orders").NextAsync(Cancellation));
+            Assert.Equal(1, await fresh.Client.GetSequence("orders").NextAsync(Cancellation));
         }
 
         Assert.Equal(before, Directory.GetFileSystemEntries(AppContext.BaseDirectory).Length);
     }
 
     [Fact]
-    public async Task Its_own_time_stands_until_it_is_moved_and_then_keys_expire()
+    public async Task Idempotency_keys_expire_only_when_time_is_advanced()
     {
         await Orders.CreateAsync(keyRetention: TimeSpan.FromHours(1), cancellationToken: Cancellation);
-        var given = await Orders.NextAsync(1, "k", Cancellation);
-        Assert.Equal(OrdoTestOptions.Start + TimeSpan.FromHours(1), given.KeyExpires);
-        _ordo.Advance(TimeSpan.FromHours(1) - TimeSpan.FromMilliseconds(1));
-        Assert.Equal(given with { Repeated = true }, await Orders.NextAsync(1, "k", Cancellation));
-        _ordo.Advance(TimeSpan.FromMilliseconds(1));
+        var issued = await Orders.NextAsync(1, "k", Cancellation);
+        Assert.Equal(OrdoTestOptions.DefaultStartTime + TimeSpan.FromHours(1), issued.KeyExpiresAt);
+        _ordo.AdvanceTime(TimeSpan.FromHours(1) - TimeSpan.FromMilliseconds(1));
+        Assert.Equal(issued with { IsReplayed = true }, await Orders.NextAsync(1, "k", Cancellation));
+        _ordo.AdvanceTime(TimeSpan.FromMilliseconds(1));
         Assert.Equal(2, await Orders.NextAsync("k", Cancellation));
     }
 
     [Fact]
-    public async Task A_clock_that_is_given_decides_instead()
+    public async Task Custom_TimeProvider_replaces_the_built_in_clock()
     {
         var clock = new FakeTimeProvider(new DateTimeOffset(2031, 5, 1, 12, 0, 0, TimeSpan.Zero));
-        await using var ordo = await OrdoTestMember.StartAsync(new OrdoTestOptions { Time = clock });
+        await using var ordo = await OrdoTestMember.StartAsync(new OrdoTestOptions { TimeProvider = clock });
         Assert.Equal(
             clock.GetUtcNow().AddDays(7),
-            (await ordo.Client.Sequence("a").NextAsync(1, "k", Cancellation)).KeyExpires
+            (await ordo.Client.GetSequence("a").NextAsync(1, "k", Cancellation)).KeyExpiresAt
         );
-        Assert.Throws<InvalidOperationException>(() => ordo.Advance(TimeSpan.Zero));
-        Assert.Throws<ArgumentOutOfRangeException>(() => _ordo.Advance(TimeSpan.FromTicks(-1)));
+        Assert.Throws<InvalidOperationException>(() => ordo.AdvanceTime(TimeSpan.Zero));
+        Assert.Throws<ArgumentOutOfRangeException>(() => _ordo.AdvanceTime(TimeSpan.FromTicks(-1)));
     }
 
     [Fact]
-    public async Task What_it_acknowledged_is_there_after_a_crash()
+    public async Task Acknowledged_IDs_survive_a_restart()
     {
         Assert.Equal(1, await Orders.NextAsync("k", Cancellation));
         await _ordo.RestartAsync();
@@ -83,7 +83,7 @@ public sealed class OrdoTestMemberTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_wrong_option_is_told_at_once()
+    public async Task Invalid_option_fails_at_start()
     {
         await Assert.ThrowsAsync<ArgumentException>(() =>
             OrdoTestMember.StartAsync(new OrdoTestOptions { Timeout = TimeSpan.Zero })
@@ -91,10 +91,10 @@ public sealed class OrdoTestMemberTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task After_its_end_the_client_is_disposed()
+    public async Task Disposal_also_disposes_the_client()
     {
-        var ended = await OrdoTestMember.StartAsync();
-        await ended.DisposeAsync();
-        Assert.Throws<ObjectDisposedException>(() => ended.Client.Sequence("orders"));
+        var disposed = await OrdoTestMember.StartAsync();
+        await disposed.DisposeAsync();
+        Assert.Throws<ObjectDisposedException>(() => disposed.Client.GetSequence("orders"));
     }
 }

@@ -10,70 +10,70 @@ namespace Ordo.Server.Tests.Topics;
 /// <summary>How a replica affects the start and the health of its application.</summary>
 public sealed class ReplicaHostingTests
 {
-    private static readonly ReplicaOptions WaitsToJoin = new() { StartTimeout = Timeout.InfiniteTimeSpan };
+    private static readonly ReplicaOptions WaitForJoinOptions = new() { StartTimeout = Timeout.InfiniteTimeSpan };
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
     public async Task A_stuck_replica_fails_every_health_check_until_the_command_is_skipped()
     {
-        await using var programs = new HostedPrograms();
-        var host = await programs.StartAsync(services: services =>
-            services.AddReplica<Tally>("tally", WaitsToJoin).AddHealthChecks().AddOrdo().AddOrdoMember()
+        await using var programs = new EmbeddedHostHarness();
+        var host = await programs.StartAsync(configureServices: services =>
+            services.AddReplica<Tally>("tally", WaitForJoinOptions).AddHealthChecks().AddOrdo().AddOrdoMember()
         );
         var tally = host.Services.GetRequiredService<IReplica<Tally>>();
-        await UntilHealthAsync(host, HealthStatus.Healthy);
+        await WaitForHealthStatusAsync(host, HealthStatus.Healthy);
 
-        await Assert.ThrowsAsync<OrdoUnknownException>(() => tally.SubmitAsync(-1, Cancellation));
-        var report = await CheckAsync(host);
+        await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() => tally.SubmitAsync(-1, Cancellation));
+        var report = await CheckHealthAsync(host);
         Assert.Equal(["ordo", "ordo-member", "ordo-replica-tally"], report.Entries.Keys.Order(StringComparer.Ordinal));
         Assert.All(report.Entries.Values, entry => Assert.Equal(HealthStatus.Unhealthy, entry.Status));
         Assert.Contains("offset 1", report.Entries["ordo-replica-tally"].Description, StringComparison.Ordinal);
 
         await tally.Topic.SkipAsync(1, Cancellation);
-        await UntilHealthAsync(host, HealthStatus.Healthy);
+        await WaitForHealthStatusAsync(host, HealthStatus.Healthy);
     }
 
     [Fact]
     public async Task A_replica_that_cannot_checkpoint_degrades_the_health_check_of_its_client()
     {
-        await using var programs = new HostedPrograms();
-        var host = await programs.StartAsync(services: services => services.AddHealthChecks().AddOrdo());
-        var topic = HostedPrograms.ClientOf(host).Topic("tally");
-        var options = new ReplicaOptions { CheckpointEvery = 1 };
+        await using var programs = new EmbeddedHostHarness();
+        var host = await programs.StartAsync(configureServices: services => services.AddHealthChecks().AddOrdo());
+        var topic = EmbeddedHostHarness.GetClient(host).GetTopic("tally");
+        var options = new ReplicaOptions { CheckpointInterval = 1 };
         await using (var tally = await topic.JoinAsync(new Tally.LossySerializer(), options, Cancellation))
         {
             await tally.SubmitAsync(1, Cancellation);
-            await UntilHealthAsync(host, HealthStatus.Degraded);
+            await WaitForHealthStatusAsync(host, HealthStatus.Degraded);
             Assert.Contains(
                 "Tally._sum",
-                (await CheckAsync(host)).Entries["ordo"].Description,
+                (await CheckHealthAsync(host)).Entries["ordo"].Description,
                 StringComparison.Ordinal
             );
         }
 
-        await UntilHealthAsync(host, HealthStatus.Healthy);
+        await WaitForHealthStatusAsync(host, HealthStatus.Healthy);
     }
 
     [Fact]
     public async Task The_host_starts_without_a_cluster_and_the_replica_joins_later()
     {
-        await using var cluster = new Cluster(1);
+        await using var cluster = new TestCluster(1);
         var builder = Host.CreateEmptyApplicationBuilder(settings: null);
         builder
             .Services.AddOrdoClient(options => options.Endpoints.Add($"127.0.0.1:{cluster.Members[0].ApiPort}"))
             .AddReplica<Tally>("tally", new ReplicaOptions { StartTimeout = TimeSpan.FromMilliseconds(10) })
             .AddHealthChecks();
         using var host = builder.Build();
-        await host.StartAsync(Cancellation).WaitAsync(Until.Limit, Cancellation);
+        await host.StartAsync(Cancellation).WaitAsync(Eventually.DefaultTimeout, Cancellation);
 
         var tally = host.Services.GetRequiredService<IReplica<Tally>>();
-        Assert.Equal(HealthStatus.Unhealthy, (await CheckAsync(host)).Status);
-        Assert.Throws<OrdoNotDoneException>(() => tally.Read(state => state.Sum));
-        await Assert.ThrowsAsync<OrdoNotDoneException>(() => tally.SubmitAsync(1, Cancellation));
+        Assert.Equal(HealthStatus.Unhealthy, (await CheckHealthAsync(host)).Status);
+        Assert.Throws<OrdoUnavailableException>(() => tally.Read(state => state.Sum));
+        await Assert.ThrowsAsync<OrdoUnavailableException>(() => tally.SubmitAsync(1, Cancellation));
 
         await cluster.StartAsync(1);
-        await UntilHealthAsync(host, HealthStatus.Healthy);
+        await WaitForHealthStatusAsync(host, HealthStatus.Healthy);
         Assert.Equal(2, await tally.SubmitAsync(2, Cancellation));
         await host.StopAsync(Cancellation);
     }
@@ -81,20 +81,22 @@ public sealed class ReplicaHostingTests
     [Fact]
     public async Task A_state_that_cannot_be_saved_fails_the_start()
     {
-        await using var programs = new HostedPrograms();
+        await using var programs = new EmbeddedHostHarness();
         var failure = await Assert.ThrowsAsync<ArgumentException>(() =>
-            programs.StartAsync(services: services => services.AddReplica<WithCallback>("callback"))
+            programs.StartAsync(configureServices: services => services.AddReplica<StateWithCallback>("callback"))
         );
         Assert.Contains("WithCallback.OnChange", failure.Message, StringComparison.Ordinal);
     }
 
-    private static Task<HealthReport> CheckAsync(IHost host) =>
+    private static Task<HealthReport> CheckHealthAsync(IHost host) =>
         host.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync(Cancellation);
 
-    private static Task UntilHealthAsync(IHost host, HealthStatus status) =>
-        Until.TrueAsync($"the application is {status}", async () => (await CheckAsync(host)).Status == status);
+    private static Task WaitForHealthStatusAsync(IHost host, HealthStatus status) =>
+        Eventually.TrueAsync($"the application is {status}", async () =>
+            (await CheckHealthAsync(host)).Status == status
+        );
 
-    private sealed class WithCallback : IReplicated<int, int>
+    private sealed class StateWithCallback : IReplicatedState<int, int>
     {
         public Action? OnChange { get; set; }
 

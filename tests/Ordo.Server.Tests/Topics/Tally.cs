@@ -4,30 +4,30 @@ using Ordo.Client;
 namespace Ordo.Server.Tests.Topics;
 
 /// <summary>A replicated state that <see cref="JsonSerializer"/> would restore as empty.</summary>
-internal sealed class Tally : IReplicated<int, int>
+internal sealed class Tally : IReplicatedState<int, int>
 {
     private int _sum;
 
-    public HashSet<int> All { get; } = [];
+    public HashSet<int> Values { get; } = [];
 
     public int Sum => _sum;
 
     public int Apply(int command)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(command);
-        All.Add(command);
+        Values.Add(command);
         return _sum += command;
     }
 
     /// <summary>Forgets the private field.</summary>
     internal sealed class LossySerializer : IReplicaSerializer<Tally>
     {
-        public byte[] Serialize(Tally state) => JsonSerializer.SerializeToUtf8Bytes(state.All);
+        public byte[] Serialize(Tally state) => JsonSerializer.SerializeToUtf8Bytes(state.Values);
 
         public Tally Deserialize(ReadOnlyMemory<byte> data)
         {
             var state = new Tally();
-            state.All.UnionWith(JsonSerializer.Deserialize<int[]>(data.Span)!);
+            state.Values.UnionWith(JsonSerializer.Deserialize<int[]>(data.Span)!);
             return state;
         }
     }

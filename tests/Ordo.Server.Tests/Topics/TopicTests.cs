@@ -4,16 +4,16 @@ using Ordo.Client;
 namespace Ordo.Server.Tests.Topics;
 
 /// <summary>What the client library says of topics holds inside of a program and over gRPC alike.</summary>
-public sealed class TopicTests(Clients clients) : IClassFixture<Clients>
+public sealed class TopicTests(ClientsFixture clients) : IClassFixture<ClientsFixture>
 {
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task What_is_published_is_read_in_order_and_then_as_it_comes(bool remote)
+    public async Task Reads_existing_messages_in_order_and_then_follows_new_ones(bool remote)
     {
-        var topic = clients.Of(remote).Topic($"order-{remote}");
+        var topic = clients.GetClient(remote).GetTopic($"order-{remote}");
         Assert.Equal(1, await topic.PublishAsync("one", cancellationToken: Cancellation));
         Assert.Equal(
             new IdRange(2, 3),
@@ -23,150 +23,157 @@ public sealed class TopicTests(Clients clients) : IClassFixture<Clients>
             )
         );
         var messages = topic.ReadAsync(cancellationToken: Cancellation).GetAsyncEnumerator(Cancellation);
-        await using var end = messages;
-        Assert.Equal(("one", "text/plain", 1L), Shown(await NextAsync(messages)));
-        Assert.Equal([1], (await NextAsync(messages)).Data.ToArray());
-        Assert.Equal("x/y", (await NextAsync(messages)).Type);
-        var coming = NextAsync(messages);
-        Assert.False(coming.IsCompleted);
+        await using var enumeratorScope = messages;
+        Assert.Equal(("one", "text/plain", 1L), ToTuple(await ReadNextAsync(messages)));
+        Assert.Equal([1], (await ReadNextAsync(messages)).Data.ToArray());
+        Assert.Equal("x/y", (await ReadNextAsync(messages)).ContentType);
+        var pendingRead = ReadNextAsync(messages);
+        Assert.False(pendingRead.IsCompleted);
         Assert.Equal(4, await topic.PublishAsync("four", cancellationToken: Cancellation));
-        var four = await coming;
-        Assert.Equal(("four", "text/plain", 4L), Shown(four));
-        Assert.Equal(new TopicPlace(5, four.Topic), four.Next);
-        Assert.InRange(four.Time, DateTimeOffset.UtcNow.AddHours(-1), DateTimeOffset.UtcNow.AddHours(1));
+        var fourth = await pendingRead;
+        Assert.Equal(("four", "text/plain", 4L), ToTuple(fourth));
+        Assert.Equal(new TopicCursor(5, fourth.TopicId), fourth.NextCursor);
+        Assert.InRange(fourth.Timestamp, DateTimeOffset.UtcNow.AddHours(-1), DateTimeOffset.UtcNow.AddHours(1));
     }
 
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_key_gets_its_offsets_again(bool remote)
+    public async Task Retry_with_the_same_idempotency_key_returns_the_same_offsets(bool remote)
     {
-        var topic = clients.Of(remote).Topic($"keys-{remote}");
+        var topic = clients.GetClient(remote).GetTopic($"keys-{remote}");
         var first = await topic.PublishAsync([new("a"u8.ToArray())], "k", Cancellation);
-        var again = await topic.PublishAsync([new("a"u8.ToArray())], "k", Cancellation);
-        Assert.Equal((1, 1, true), (first.First, again.First, again.Repeated));
-        var refused = await Assert.ThrowsAsync<OrdoRefusedException>(async () =>
+        var retry = await topic.PublishAsync([new("a"u8.ToArray())], "k", Cancellation);
+        Assert.Equal((1, 1, true), (first.First, retry.First, retry.IsReplayed));
+        var rejected = await Assert.ThrowsAsync<OrdoRejectedException>(async () =>
             await topic.PublishAsync([new("b"u8.ToArray())], "k", Cancellation)
         );
-        Assert.Equal(OrdoRefusal.KeyReused, refused.Refusal);
+        Assert.Equal(OrdoErrorCode.IdempotencyKeyReused, rejected.ErrorCode);
     }
 
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_topic_is_created_changed_listed_and_removed(bool remote)
+    public async Task Topic_can_be_created_updated_listed_and_removed(bool remote)
     {
-        var client = clients.Of(remote);
-        var topic = client.Topic($"admin-{remote}", mustExist: true);
+        var client = clients.GetClient(remote);
+        var topic = client.GetTopic($"admin-{remote}", mustExist: true);
         Assert.Null(await topic.GetAsync(cancellationToken: Cancellation));
         Assert.Equal(
-            OrdoRefusal.UnknownTopic,
+            OrdoErrorCode.TopicNotFound,
             (
-                await Assert.ThrowsAsync<OrdoRefusedException>(async () =>
+                await Assert.ThrowsAsync<OrdoRejectedException>(async () =>
                     await topic.PublishAsync("x", cancellationToken: Cancellation)
                 )
-            ).Refusal
+            ).ErrorCode
         );
         Assert.Equal(
-            OrdoRefusal.UnknownTopic,
+            OrdoErrorCode.TopicNotFound,
             (
-                await Assert.ThrowsAsync<OrdoRefusedException>(async () =>
-                    await NextAsync(topic.ReadAsync(cancellationToken: Cancellation).GetAsyncEnumerator(Cancellation))
+                await Assert.ThrowsAsync<OrdoRejectedException>(async () =>
+                    await ReadNextAsync(
+                        topic.ReadAsync(cancellationToken: Cancellation).GetAsyncEnumerator(Cancellation)
+                    )
                 )
-            ).Refusal
+            ).ErrorCode
         );
-        var limits = new TopicLimits(MaxMessages: 2, MaxAge: TimeSpan.FromDays(1));
-        var created = await topic.CreateAsync(limits, Cancellation);
-        Assert.Equal((topic.Name, 1, 0, limits), (created.Name, created.First, created.Last, created.Limits));
-        Assert.Equal(created.Id, (await topic.CreateAsync(limits, Cancellation)).Id);
+        var retention = new TopicRetention(MaxMessages: 2, MaxAge: TimeSpan.FromDays(1));
+        var created = await topic.CreateAsync(retention, Cancellation);
         Assert.Equal(
-            OrdoRefusal.Differs,
+            (topic.Name, 1, 0, retention),
+            (created.Name, created.FirstOffset, created.LastOffset, created.Retention)
+        );
+        Assert.Equal(created.Id, (await topic.CreateAsync(retention, Cancellation)).Id);
+        Assert.Equal(
+            OrdoErrorCode.ConfigurationMismatch,
             (
-                await Assert.ThrowsAsync<OrdoRefusedException>(() => topic.CreateAsync(cancellationToken: Cancellation))
-            ).Refusal
+                await Assert.ThrowsAsync<OrdoRejectedException>(() =>
+                    topic.CreateAsync(cancellationToken: Cancellation)
+                )
+            ).ErrorCode
         );
         Assert.Equal(
-            new TopicLimits(MaxMessages: 3),
-            (await topic.SetLimitsAsync(new TopicLimits(MaxMessages: 3), Cancellation)).Limits
+            new TopicRetention(MaxMessages: 3),
+            (await topic.SetRetentionAsync(new TopicRetention(MaxMessages: 3), Cancellation)).Retention
         );
 
-        for (var message = 0; message < 5; message++)
+        for (var i = 0; i < 5; i++)
         {
-            await topic.PublishAsync($"{message}", cancellationToken: Cancellation);
+            await topic.PublishAsync($"{i}", cancellationToken: Cancellation);
         }
 
-        var gone = await Assert.ThrowsAsync<OrdoHistoryGoneException>(async () =>
-            await NextAsync(topic.ReadAsync(1, Cancellation).GetAsyncEnumerator(Cancellation))
+        var outOfRange = await Assert.ThrowsAsync<OrdoOffsetOutOfRangeException>(async () =>
+            await ReadNextAsync(topic.ReadAsync(1, Cancellation).GetAsyncEnumerator(Cancellation))
         );
-        Assert.Equal((0, new TopicPlace(3, created.Id)), (gone.Checkpoint, gone.Next));
-        Assert.Contains(await client.ListTopicsAsync(cancellationToken: Cancellation).ToListAsync(Cancellation), each =>
-            each.Name == topic.Name && each is { First: 3, Last: 5 }
+        Assert.Equal((0, new TopicCursor(3, created.Id)), (outOfRange.CheckpointOffset, outOfRange.ResumeCursor));
+        Assert.Contains(await client.ListTopicsAsync(cancellationToken: Cancellation).ToListAsync(Cancellation), info =>
+            info.Name == topic.Name && info is { FirstOffset: 3, LastOffset: 5 }
         );
         Assert.True(await topic.RemoveAsync(Cancellation));
         Assert.False(await topic.RemoveAsync(Cancellation));
         Assert.NotEqual(created.Id, (await topic.CreateAsync(cancellationToken: Cancellation)).Id);
-        await Assert.ThrowsAsync<OrdoHistoryGoneException>(async () =>
-            await NextAsync(topic.ReadAsync(gone.Next, Cancellation).GetAsyncEnumerator(Cancellation))
+        await Assert.ThrowsAsync<OrdoOffsetOutOfRangeException>(async () =>
+            await ReadNextAsync(topic.ReadAsync(outOfRange.ResumeCursor, Cancellation).GetAsyncEnumerator(Cancellation))
         );
     }
 
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_reader_with_a_name_goes_on_where_it_left_off(bool remote)
+    public async Task Consumer_resumes_from_its_stored_offset(bool remote)
     {
-        var topic = clients.Of(remote).Topic($"readers-{remote}");
+        var topic = clients.GetClient(remote).GetTopic($"readers-{remote}");
         await topic.PublishAsync(
             [.. Enumerable.Range(1, 5).Select(number => new NewMessage(BitConverter.GetBytes(number)))],
             cancellationToken: Cancellation
         );
-        Assert.Equal("1 2 3", await TakeAsync(topic, 3));
-        Assert.Equal("3 4", await TakeAsync(topic, 2)); // The last one was not done with: nobody had asked for the next.
-        Assert.Equal(4, (await topic.GetAsync(cancellationToken: Cancellation))!.Readers["billing"]);
-        await topic.MoveReaderAsync("billing", 2, back: true, Cancellation);
-        Assert.Equal("2", await TakeAsync(topic, 1));
+        Assert.Equal("1 2 3", await ConsumeAsync(topic, 3));
+        Assert.Equal("3 4", await ConsumeAsync(topic, 2)); // The last one was not done with: nobody had asked for the next.
+        Assert.Equal(4, (await topic.GetAsync(cancellationToken: Cancellation))!.ConsumerOffsets["billing"]);
+        await topic.SetConsumerOffsetAsync("billing", 2, allowRewind: true, Cancellation);
+        Assert.Equal("2", await ConsumeAsync(topic, 1));
     }
 
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_checkpoint_of_many_parts_comes_back_whole(bool remote)
+    public async Task Multipart_checkpoint_round_trips(bool remote)
     {
-        var topic = clients.Of(remote).Topic($"checkpoints-{remote}");
+        var topic = clients.GetClient(remote).GetTopic($"checkpoints-{remote}");
         Assert.Null(await topic.GetCheckpointAsync(Cancellation));
         await topic.PublishAsync([new("1"u8.ToArray()), new("2"u8.ToArray())], cancellationToken: Cancellation);
         var state = new byte[1_300_000];
         new Random(1).NextBytes(state);
-        await topic.CheckpointAsync(new TopicCheckpoint(1, new byte[] { 7 }, Topic: 0), Cancellation);
+        await topic.SaveCheckpointAsync(new TopicCheckpoint(1, new byte[] { 7 }, TopicId: 0), Cancellation);
         var last = await topic.ReadAsync(2, Cancellation).FirstAsync(Cancellation);
-        await topic.CheckpointAsync(last, state, Cancellation);
-        var found = await topic.GetCheckpointAsync(Cancellation);
-        Assert.Equal((2, 3), (found!.Offset, found.Next.Next));
-        Assert.True(state.AsSpan().SequenceEqual(found.State.Span));
+        await topic.SaveCheckpointAsync(last, state, Cancellation);
+        var checkpoint = await topic.GetCheckpointAsync(Cancellation);
+        Assert.Equal((2, 3), (checkpoint!.Offset, checkpoint.NextCursor.Offset));
+        Assert.True(state.AsSpan().SequenceEqual(checkpoint.State.Span));
         Assert.Equal(
-            OrdoRefusal.CheckpointOld,
+            OrdoErrorCode.CheckpointOutdated,
             (
-                await Assert.ThrowsAsync<OrdoRefusedException>(() =>
-                    topic.CheckpointAsync(found with { Offset = 1 }, Cancellation)
+                await Assert.ThrowsAsync<OrdoRejectedException>(() =>
+                    topic.SaveCheckpointAsync(checkpoint with { Offset = 1 }, Cancellation)
                 )
-            ).Refusal
+            ).ErrorCode
         );
         Assert.Equal(
-            OrdoRefusal.NoMessage,
+            OrdoErrorCode.MessageNotFound,
             (
-                await Assert.ThrowsAsync<OrdoRefusedException>(() =>
-                    topic.CheckpointAsync(found with { Offset = 3 }, Cancellation)
+                await Assert.ThrowsAsync<OrdoRejectedException>(() =>
+                    topic.SaveCheckpointAsync(checkpoint with { Offset = 3 }, Cancellation)
                 )
-            ).Refusal
+            ).ErrorCode
         );
     }
 
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Large_messages_and_many_callers_share_the_way(bool remote)
+    public async Task Publishes_large_and_small_messages_concurrently(bool remote)
     {
-        var topic = clients.Of(remote).Topic($"large-{remote}");
+        var topic = clients.GetClient(remote).GetTopic($"large-{remote}");
         var sizes = Enumerable.Range(0, 40).Select(index => index % 10 == 0 ? 1_000_000 : index * 1000).ToList();
         var offsets = await Task.WhenAll(
             sizes.Select(size => topic.PublishAsync(new byte[size], cancellationToken: Cancellation).AsTask())
@@ -174,7 +181,7 @@ public sealed class TopicTests(Clients clients) : IClassFixture<Clients>
         Assert.Equal(Enumerable.Range(1, 40).Select(offset => (long)offset), offsets.Order());
         var read = await topic.ReadAsync(cancellationToken: Cancellation).Take(40).ToListAsync(Cancellation);
         Assert.Equal(
-            offsets.Zip(sizes).OrderBy(each => each.First).Select(each => each.Second),
+            offsets.Zip(sizes).OrderBy(pair => pair.First).Select(pair => pair.Second),
             read.Select(message => message.Data.Length)
         );
         await Assert.ThrowsAsync<ArgumentException>(async () =>
@@ -189,9 +196,9 @@ public sealed class TopicTests(Clients clients) : IClassFixture<Clients>
     [InlineData(true, true)]
     public async Task Following_a_topic_that_does_not_exist_yet_waits_for_it(bool remote, bool isConsumer)
     {
-        var topic = clients.Of(remote).Topic($"later-{remote}-{isConsumer}");
-        var reading = isConsumer ? topic.ReadAsync("billing", Cancellation) : topic.ReadAsync(1, Cancellation);
-        var first = reading.FirstAsync(Cancellation).AsTask();
+        var topic = clients.GetClient(remote).GetTopic($"later-{remote}-{isConsumer}");
+        var messages = isConsumer ? topic.ReadAsync("billing", Cancellation) : topic.ReadAsync(1, Cancellation);
+        var first = messages.FirstAsync(Cancellation).AsTask();
         for (var roundTrip = 0; roundTrip < 20; roundTrip++)
         {
             Assert.Null(await topic.GetAsync(cancellationToken: Cancellation)); // Reading does not create it.
@@ -206,20 +213,20 @@ public sealed class TopicTests(Clients clients) : IClassFixture<Clients>
     [InlineData(true)]
     public async Task An_offset_beyond_the_end_is_rejected(bool remote)
     {
-        var topic = clients.Of(remote).Topic($"beyond-{remote}");
-        await Assert.ThrowsAsync<OrdoRefusedException>(async () =>
+        var topic = clients.GetClient(remote).GetTopic($"beyond-{remote}");
+        await Assert.ThrowsAsync<OrdoRejectedException>(async () =>
             await topic.ReadAsync(3, Cancellation).FirstAsync(Cancellation)
         );
         await topic.PublishAsync("one", cancellationToken: Cancellation);
-        var gone = await Assert.ThrowsAsync<OrdoHistoryGoneException>(async () =>
+        var outOfRange = await Assert.ThrowsAsync<OrdoOffsetOutOfRangeException>(async () =>
             await topic.ReadAsync(3, Cancellation).FirstAsync(Cancellation)
         );
-        Assert.Contains("beyond the end", gone.Message, StringComparison.Ordinal);
-        Assert.Equal(1, gone.Next.Next);
-        var rejected = await Assert.ThrowsAsync<OrdoRefusedException>(() =>
-            topic.MoveReaderAsync("billing", 3, cancellationToken: Cancellation)
+        Assert.Contains("beyond the end", outOfRange.Message, StringComparison.Ordinal);
+        Assert.Equal(1, outOfRange.ResumeCursor.Offset);
+        var rejected = await Assert.ThrowsAsync<OrdoRejectedException>(() =>
+            topic.SetConsumerOffsetAsync("billing", 3, cancellationToken: Cancellation)
         );
-        Assert.Equal(OrdoRefusal.NoMessage, rejected.Refusal);
+        Assert.Equal(OrdoErrorCode.MessageNotFound, rejected.ErrorCode);
     }
 
     [Theory]
@@ -227,17 +234,17 @@ public sealed class TopicTests(Clients clients) : IClassFixture<Clients>
     [InlineData(true)]
     public async Task A_checkpoint_of_a_removed_topic_is_not_stored_in_its_successor(bool remote)
     {
-        var topic = clients.Of(remote).Topic($"successor-{remote}");
+        var topic = clients.GetClient(remote).GetTopic($"successor-{remote}");
         var removed = await topic.CreateAsync(cancellationToken: Cancellation);
         await topic.RemoveAsync(Cancellation);
         await topic.PublishAsync("new", cancellationToken: Cancellation);
-        await Assert.ThrowsAsync<OrdoRefusedException>(() =>
-            topic.CheckpointAsync(new TopicCheckpoint(1, new byte[1], removed.Id), Cancellation)
+        await Assert.ThrowsAsync<OrdoRejectedException>(() =>
+            topic.SaveCheckpointAsync(new TopicCheckpoint(1, new byte[1], removed.Id), Cancellation)
         );
         Assert.Null(await topic.GetCheckpointAsync(Cancellation));
     }
 
-    private static async Task<string> TakeAsync(ITopic topic, int count) =>
+    private static async Task<string> ConsumeAsync(ITopic topic, int count) =>
         string.Join(
             ' ',
             await topic
@@ -247,12 +254,12 @@ public sealed class TopicTests(Clients clients) : IClassFixture<Clients>
                 .ToListAsync(Cancellation)
         );
 
-    private static async Task<TopicMessage> NextAsync(IAsyncEnumerator<TopicMessage> messages)
+    private static async Task<TopicMessage> ReadNextAsync(IAsyncEnumerator<TopicMessage> messages)
     {
         Assert.True(await messages.MoveNextAsync());
         return messages.Current;
     }
 
-    private static (string, string, long) Shown(TopicMessage message) =>
-        (message.Text.ToString(CultureInfo.InvariantCulture), message.Type, message.Offset);
+    private static (string, string, long) ToTuple(TopicMessage message) =>
+        (message.Text.ToString(CultureInfo.InvariantCulture), message.ContentType, message.Offset);
 }

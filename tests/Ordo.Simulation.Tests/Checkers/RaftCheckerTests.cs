@@ -1,6 +1,6 @@
 using Ordo.Primitives;
 using Ordo.Raft;
-using static Ordo.Simulation.Tests.Checkers.Samples;
+using static Ordo.Simulation.Tests.Checkers.CheckerTestHelpers;
 
 namespace Ordo.Simulation.Tests.Checkers;
 
@@ -8,130 +8,154 @@ namespace Ordo.Simulation.Tests.Checkers;
 public sealed class RaftCheckerTests
 {
     [Fact]
-    public void Two_leaders_in_one_term_are_seen()
+    public void Detects_two_leaders_in_one_term()
     {
-        var leaders = new OneLeaderPerTerm();
-        leaders.Leads(new Term(1), M1, boot: 1);
-        leaders.Leads(new Term(1), M1, boot: 1);
-        leaders.Leads(new Term(2), M2, boot: 1);
-        Breaks(nameof(OneLeaderPerTerm), () => leaders.Leads(new Term(2), M3, boot: 1));
-        Breaks(nameof(OneLeaderPerTerm), () => leaders.Leads(new Term(1), M1, boot: 2));
-    }
-
-    [Fact]
-    public void A_vote_that_was_forgotten_is_seen()
-    {
-        var leaders = new OneLeaderPerTerm();
-        leaders.Votes(new Term(1), M1, M2);
-        leaders.Votes(new Term(1), M1, M2);
-        leaders.Votes(new Term(2), M1, M3);
-        Breaks(nameof(OneLeaderPerTerm), () => leaders.Votes(new Term(1), M1, M3));
-    }
-
-    [Fact]
-    public void Logs_that_do_not_match_are_seen()
-    {
-        var matching = new LogMatching();
-        matching.Holds(M1, Entry(2, term: 2), new Term(1));
-        matching.Holds(M2, Entry(2, term: 2), new Term(1));
-        matching.Holds(M2, Entry(2, term: 3), new Term(1));
-        Breaks(nameof(LogMatching), () => matching.Holds(M3, Entry(2, term: 2, content: 1), new Term(1)));
-        Breaks(nameof(LogMatching), () => matching.Holds(M3, Entry(2, term: 2), new Term(2)));
-    }
-
-    [Fact]
-    public void Another_entry_where_one_was_delivered_is_seen()
-    {
-        var committed = new CommittedNeverLost();
-        Assert.True(committed.Delivers(M1, Entry(1, term: 1)));
-        Assert.False(committed.Delivers(M2, Entry(1, term: 1)));
-        Breaks(nameof(CommittedNeverLost), () => committed.Delivers(M3, Entry(1, term: 2)));
-        Breaks(nameof(CommittedNeverLost), () => committed.Delivers(M3, Entry(1, term: 1, content: 1)));
-        Breaks(nameof(CommittedNeverLost), () => committed.Delivers(M1, Entry(3, term: 1)));
-    }
-
-    [Fact]
-    public void A_leader_without_a_delivered_entry_is_seen()
-    {
-        var committed = new CommittedNeverLost();
-        committed.Delivers(M1, Entry(1, term: 1));
-        committed.BecomesLeader(M2, new Term(2), cutOff: default, _ => new Term(1));
-        committed.BecomesLeader(M2, new Term(2), cutOff: new LogIndex(1), _ => null);
-        Breaks(nameof(CommittedNeverLost), () => committed.BecomesLeader(M3, new Term(3), cutOff: default, _ => null));
-        Breaks(nameof(CommittedNeverLost), () =>
-            committed.BecomesLeader(M3, new Term(3), cutOff: default, _ => new Term(2))
+        var checker = new ElectionSafetyChecker();
+        checker.OnBecameLeader(new Term(1), Member1, incarnation: 1);
+        checker.OnBecameLeader(new Term(1), Member1, incarnation: 1);
+        checker.OnBecameLeader(new Term(2), Member2, incarnation: 1);
+        AssertViolation(nameof(ElectionSafetyChecker), () =>
+            checker.OnBecameLeader(new Term(2), Member3, incarnation: 1)
+        );
+        AssertViolation(nameof(ElectionSafetyChecker), () =>
+            checker.OnBecameLeader(new Term(1), Member1, incarnation: 2)
         );
     }
 
     [Fact]
-    public void A_delivery_that_a_majority_has_not_flushed_is_seen()
+    public void Detects_votes_for_two_candidates_in_one_term()
     {
-        var flushed = new FlushedOnMajority();
-        flushed.Flushed(M1, default, [Entry(1, term: 1), Entry(2, term: 1)]);
-        Breaks(nameof(FlushedOnMajority), () =>
-            flushed.Delivered(M1, new LogIndex(1), new Term(1), [new Membership(Three)])
-        );
-        flushed.Flushed(M2, default, [Entry(1, term: 1)]);
-        flushed.Delivered(M1, new LogIndex(1), new Term(1), [new Membership(Three)]);
-        flushed.Flushed(M2, default, [Entry(1, term: 2)]);
-        Breaks(nameof(FlushedOnMajority), () =>
-            flushed.Delivered(M1, new LogIndex(1), new Term(1), [new Membership(Three)])
-        );
-        flushed.Installed(M3, new LogIndex(2));
-        flushed.Delivered(M1, new LogIndex(2), new Term(1), [new Membership(Three)]);
+        var checker = new ElectionSafetyChecker();
+        checker.OnVoted(new Term(1), Member1, Member2);
+        checker.OnVoted(new Term(1), Member1, Member2);
+        checker.OnVoted(new Term(2), Member1, Member3);
+        AssertViolation(nameof(ElectionSafetyChecker), () => checker.OnVoted(new Term(1), Member1, Member3));
     }
 
     [Fact]
-    public void Memberships_without_a_common_majority_and_lives_that_come_back_are_seen()
+    public void Detects_a_log_matching_violation()
     {
-        var members = new OneMembership(Three);
-        Breaks(nameof(OneMembership), () => members.Delivered(M1, Change(M1)));
-        members.Delivered(M1, Change(M1, M2));
-        members.Delivered(M1, Change(M1, M2, new MemberId(3, Life: 1)));
-        Breaks(nameof(OneMembership), () => members.Delivered(M1, Change(M1, M2, M3)));
+        var checker = new LogMatchingChecker();
+        checker.OnEntryAppended(Member1, CreateEntry(2, term: 2), new Term(1));
+        checker.OnEntryAppended(Member2, CreateEntry(2, term: 2), new Term(1));
+        checker.OnEntryAppended(Member2, CreateEntry(2, term: 3), new Term(1));
+        AssertViolation(nameof(LogMatchingChecker), () =>
+            checker.OnEntryAppended(Member3, CreateEntry(2, term: 2, content: 1), new Term(1))
+        );
+        AssertViolation(nameof(LogMatchingChecker), () =>
+            checker.OnEntryAppended(Member3, CreateEntry(2, term: 2), new Term(2))
+        );
+    }
 
-        static Entry Change(params MemberId[] voters)
+    [Fact]
+    public void Detects_conflicting_or_skipped_applied_entries()
+    {
+        var safety = new StateMachineSafetyChecker();
+        Assert.True(safety.OnEntryApplied(Member1, CreateEntry(1, term: 1)));
+        Assert.False(safety.OnEntryApplied(Member2, CreateEntry(1, term: 1)));
+        AssertViolation(nameof(StateMachineSafetyChecker), () =>
+            safety.OnEntryApplied(Member3, CreateEntry(1, term: 2))
+        );
+        AssertViolation(nameof(StateMachineSafetyChecker), () =>
+            safety.OnEntryApplied(Member3, CreateEntry(1, term: 1, content: 1))
+        );
+        AssertViolation(nameof(StateMachineSafetyChecker), () =>
+            safety.OnEntryApplied(Member1, CreateEntry(3, term: 1))
+        );
+    }
+
+    [Fact]
+    public void Detects_a_leader_that_lacks_a_committed_entry()
+    {
+        var safety = new StateMachineSafetyChecker();
+        safety.OnEntryApplied(Member1, CreateEntry(1, term: 1));
+        safety.OnBecameLeader(Member2, new Term(2), snapshotIndex: default, _ => new Term(1));
+        safety.OnBecameLeader(Member2, new Term(2), snapshotIndex: new LogIndex(1), _ => null);
+        AssertViolation(nameof(StateMachineSafetyChecker), () =>
+            safety.OnBecameLeader(Member3, new Term(3), snapshotIndex: default, _ => null)
+        );
+        AssertViolation(nameof(StateMachineSafetyChecker), () =>
+            safety.OnBecameLeader(Member3, new Term(3), snapshotIndex: default, _ => new Term(2))
+        );
+    }
+
+    [Fact]
+    public void Detects_a_commit_that_is_not_flushed_on_a_quorum()
+    {
+        var durability = new DurabilityChecker();
+        durability.OnFlushed(Member1, default, [CreateEntry(1, term: 1), CreateEntry(2, term: 1)]);
+        AssertViolation(nameof(DurabilityChecker), () =>
+            durability.OnCommitted(Member1, new LogIndex(1), new Term(1), [new Membership(ThreeMembers)])
+        );
+        durability.OnFlushed(Member2, default, [CreateEntry(1, term: 1)]);
+        durability.OnCommitted(Member1, new LogIndex(1), new Term(1), [new Membership(ThreeMembers)]);
+        durability.OnFlushed(Member2, default, [CreateEntry(1, term: 2)]);
+        AssertViolation(nameof(DurabilityChecker), () =>
+            durability.OnCommitted(Member1, new LogIndex(1), new Term(1), [new Membership(ThreeMembers)])
+        );
+        durability.OnSnapshotInstalled(Member3, new LogIndex(2));
+        durability.OnCommitted(Member1, new LogIndex(2), new Term(1), [new Membership(ThreeMembers)]);
+    }
+
+    [Fact]
+    public void Detects_a_multi_voter_change_and_a_returning_removed_generation()
+    {
+        var checker = new MembershipChangeChecker(ThreeMembers);
+        AssertViolation(nameof(MembershipChangeChecker), () =>
+            checker.OnCommitted(Member1, CreateConfigurationEntry(Member1))
+        );
+        checker.OnCommitted(Member1, CreateConfigurationEntry(Member1, Member2));
+        checker.OnCommitted(Member1, CreateConfigurationEntry(Member1, Member2, new MemberId(3, Generation: 1)));
+        AssertViolation(nameof(MembershipChangeChecker), () =>
+            checker.OnCommitted(Member1, CreateConfigurationEntry(Member1, Member2, Member3))
+        );
+
+        static RaftEntry CreateConfigurationEntry(params MemberId[] voters)
         {
             var command = new ByteWriter();
             new Membership(voters).Write(command);
-            return new Entry(new LogIndex(1), new Term(1), EntryKind.Members, command.ToArray());
+            return new RaftEntry(new LogIndex(1), new Term(1), EntryKind.ConfigurationChange, command.ToArray());
         }
     }
 
     [Fact]
-    public void A_restart_that_forgets_what_was_flushed_and_delivered_is_seen()
+    public void Detects_a_restart_that_loses_a_flushed_committed_entry()
     {
-        var committed = new CommittedNeverLost();
-        committed.Delivers(M1, Entry(1, term: 1));
-        var flushed = new FlushedOnMajority();
-        Entry[] log = [Entry(1, term: 1), Entry(2, term: 1)];
-        flushed.Flushed(M1, default, log);
-        flushed.Recovered(M1, default, log.AsSpan(0, 1), committed);
-        Breaks(nameof(FlushedOnMajority), () => flushed.Recovered(M1, default, [], committed));
-        flushed.Flushed(M2, default, log);
-        flushed.Recovered(M2, new LogIndex(1), [], committed);
+        var safety = new StateMachineSafetyChecker();
+        safety.OnEntryApplied(Member1, CreateEntry(1, term: 1));
+        var durability = new DurabilityChecker();
+        RaftEntry[] log = [CreateEntry(1, term: 1), CreateEntry(2, term: 1)];
+        durability.OnFlushed(Member1, default, log);
+        durability.OnRecovered(Member1, default, log.AsSpan(0, 1), safety);
+        AssertViolation(nameof(DurabilityChecker), () => durability.OnRecovered(Member1, default, [], safety));
+        durability.OnFlushed(Member2, default, log);
+        durability.OnRecovered(Member2, new LogIndex(1), [], safety);
     }
 
     [Fact]
-    public void States_that_differ_at_a_position_are_seen()
+    public void Detects_different_state_hashes_at_the_same_position()
     {
-        var states = new EqualStates();
-        states.Measure(new(1, 1));
-        states.Measure(new(2, 2));
-        states.At(M1, position: 1, new(2, 2));
-        Breaks(nameof(EqualStates), () => states.At(M2, position: 1, new(2, 3)));
-        Breaks(nameof(EqualStates), () => states.At(M2, position: 2, new(2, 2)));
+        var checker = new StateConsistencyChecker();
+        checker.AddReferenceHash(new(1, 1));
+        checker.AddReferenceHash(new(2, 2));
+        checker.CheckHash(Member1, position: 1, new(2, 2));
+        AssertViolation(nameof(StateConsistencyChecker), () => checker.CheckHash(Member2, position: 1, new(2, 3)));
+        AssertViolation(nameof(StateConsistencyChecker), () => checker.CheckHash(Member2, position: 2, new(2, 2)));
     }
 
     [Fact]
-    public void A_cluster_that_does_not_come_to_rest_is_seen()
+    public void Detects_a_cluster_that_does_not_converge()
     {
-        var liveness = new Liveness();
-        LogIndex?[] equal = [new LogIndex(7), new LogIndex(7)];
-        liveness.Overdue(unfinishedClients: 0, equal);
-        Breaks(nameof(Liveness), () => liveness.Overdue(unfinishedClients: 1, equal));
-        Breaks(nameof(Liveness), () => liveness.Overdue(unfinishedClients: 0, [new LogIndex(7), new LogIndex(6)]));
-        Breaks(nameof(Liveness), () => liveness.Overdue(unfinishedClients: 0, [new LogIndex(7), null]));
-        Breaks(nameof(Liveness), () => liveness.Overdue(unfinishedClients: 0, [null, null]));
+        var checker = new LivenessChecker();
+        LogIndex?[] equalIndexes = [new LogIndex(7), new LogIndex(7)];
+        checker.CheckConverged(unfinishedClients: 0, equalIndexes);
+        AssertViolation(nameof(LivenessChecker), () => checker.CheckConverged(unfinishedClients: 1, equalIndexes));
+        AssertViolation(nameof(LivenessChecker), () =>
+            checker.CheckConverged(unfinishedClients: 0, [new LogIndex(7), new LogIndex(6)])
+        );
+        AssertViolation(nameof(LivenessChecker), () =>
+            checker.CheckConverged(unfinishedClients: 0, [new LogIndex(7), null])
+        );
+        AssertViolation(nameof(LivenessChecker), () => checker.CheckConverged(unfinishedClients: 0, [null, null]));
     }
 }

@@ -1,113 +1,154 @@
 using System.Text;
 using Ordo.StateMachine;
-using static Ordo.Simulation.Tests.Checkers.Samples;
+using static Ordo.Simulation.Tests.Checkers.CheckerTestHelpers;
 
 namespace Ordo.Simulation.Tests.Checkers;
 
 /// <summary>The checkers of topics: a good history passes, a bad one does not.</summary>
 public sealed class TopicCheckerTests
 {
-    private static readonly CommandResult Ok = CommandResult.Of(CommandStatus.Ok);
+    private static readonly CommandResult OkResult = CommandResult.FromStatus(CommandStatus.Ok);
 
     [Fact]
-    public void A_gap_of_offsets_or_a_message_that_takes_effect_twice_is_seen()
+    public void Detects_an_offset_gap_or_a_message_applied_twice()
     {
-        var offsets = new OffsetsInOrder();
-        offsets.Executed(Executed(1, Publish("a", "b"), 1, 2));
-        Breaks(nameof(OffsetsInOrder), () => offsets.Executed(Executed(2, Publish("c"), 4, 4)));
-        Breaks(nameof(OffsetsInOrder), () => offsets.Executed(Executed(2, Publish("a"), 3, 3)));
-        offsets.Executed(Executed(3, new RemoveTopicCommand("t"), result: Ok));
-        offsets.Executed(Executed(4, Publish("d"), 1, 1));
-        Assert.Equal(("b", "d", null), (offsets.At(1, 2), offsets.At(4, 1), offsets.At(4, 2)));
-    }
-
-    [Fact]
-    public void Offsets_that_a_message_did_not_get_are_seen()
-    {
-        var offsets = new OffsetsInOrder();
-        offsets.Executed(Executed(1, Publish("a"), 1, 1));
-        Assert.Equal(1ul, offsets.Told(Publish("a"), Gave(1, 1)).Position);
-        Breaks(nameof(OffsetsInOrder), () => offsets.Told(Publish("a"), Gave(2, 2)));
-        Breaks(nameof(OffsetsInOrder), () => offsets.Told(Publish("b"), Gave(1, 1)));
-    }
-
-    [Fact]
-    public void A_message_that_a_reader_misses_or_that_is_another_one_is_seen()
-    {
-        var offsets = new OffsetsInOrder();
-        offsets.Executed(Executed(1, Publish("a", "b"), 1, 2));
-        var pages = new SameMessages(offsets);
-        pages.Seen(new TopicPlace(0, 1), Page(1, "a", "b"));
-        pages.Ended(new TopicPlace(1, 3));
-        Breaks(nameof(SameMessages), () => pages.Seen(new TopicPlace(1, 1), Page(2, "b")));
-        Breaks(nameof(SameMessages), () => pages.Seen(new TopicPlace(1, 1), Page(1, "b")));
-        Breaks(nameof(SameMessages), () => pages.Ended(new TopicPlace(1, 2)));
-    }
-
-    [Fact]
-    public void Messages_that_go_without_a_limit_or_without_the_older_checkpoint_are_seen()
-    {
-        var history = new HistoryKept();
-        history.Executed(Executed(1, Publish("a"), 1, 1), Topic(first: 1));
-        Breaks(nameof(HistoryKept), () => history.Executed(Executed(2, Publish("b"), 2, 2), Topic(first: 2)));
-        history.Executed(Executed(2, new SealCheckpointCommand("t", 7, 1, 3), result: Ok), Topic(first: 1));
-        history.Executed(Executed(3, new SealCheckpointCommand("t", 8, 1, 6), result: Ok), Topic(first: 4));
-        Breaks(nameof(HistoryKept), () => history.Executed(Executed(4, Publish("c"), 9, 9), Topic(first: 5)));
-    }
-
-    [Fact]
-    public void A_history_that_is_said_to_be_gone_and_is_not_is_seen()
-    {
-        var gone = new TopicPage(TopicPageKind.HistoryGone, 1, []) { Next = new TopicPlace(1, 4), Checkpoint = 3 };
-        HistoryKept.ToldGone(new TopicPlace(1, 1), gone, Topic(first: 2));
-        Breaks(nameof(HistoryKept), () => HistoryKept.ToldGone(new TopicPlace(1, 2), gone, Topic(first: 2)));
-        Breaks(nameof(HistoryKept), () =>
-            HistoryKept.ToldGone(new TopicPlace(1, 1), gone with { Checkpoint = 2 }, Topic(first: 2))
+        var offsets = new TopicOffsetChecker();
+        offsets.OnApplied(CreateExecution(1, CreatePublishCommand("a", "b"), 1, 2));
+        AssertViolation(nameof(TopicOffsetChecker), () =>
+            offsets.OnApplied(CreateExecution(2, CreatePublishCommand("c"), 4, 4))
+        );
+        AssertViolation(nameof(TopicOffsetChecker), () =>
+            offsets.OnApplied(CreateExecution(2, CreatePublishCommand("a"), 3, 3))
+        );
+        offsets.OnApplied(CreateExecution(3, new RemoveTopicCommand("t"), result: OkResult));
+        offsets.OnApplied(CreateExecution(4, CreatePublishCommand("d"), 1, 1));
+        Assert.Equal(
+            ("b", "d", null),
+            (offsets.FindMessage(1, 2), offsets.FindMessage(4, 1), offsets.FindMessage(4, 2))
         );
     }
 
     [Fact]
-    public void A_replica_that_missed_or_doubled_a_message_is_seen()
+    public void Detects_a_publish_response_with_the_wrong_offsets()
     {
-        var offsets = new OffsetsInOrder();
-        offsets.Executed(Executed(1, Publish("a", "!", "b"), 1, 3));
-        var replicas = new EqualReplicas(offsets);
-        var (a, b) = (Replica.Apply(0, "a"), Replica.Apply(Replica.Apply(0, "a"), "b"));
-        replicas.At(1, 3, b);
-        replicas.At(1, 2, a);
-        Breaks(nameof(EqualReplicas), () => replicas.At(1, 3, a));
-        Breaks(nameof(EqualReplicas), () => replicas.At(1, 3, Replica.Apply(b, "b")));
-        Breaks(nameof(EqualReplicas), () => replicas.At(1, 4, b));
+        var offsets = new TopicOffsetChecker();
+        offsets.OnApplied(CreateExecution(1, CreatePublishCommand("a"), 1, 1));
+        Assert.Equal(1ul, offsets.CheckResponse(CreatePublishCommand("a"), CreateIdsResult(1, 1)).Position);
+        AssertViolation(nameof(TopicOffsetChecker), () =>
+            offsets.CheckResponse(CreatePublishCommand("a"), CreateIdsResult(2, 2))
+        );
+        AssertViolation(nameof(TopicOffsetChecker), () =>
+            offsets.CheckResponse(CreatePublishCommand("b"), CreateIdsResult(1, 1))
+        );
     }
 
     [Fact]
-    public void A_level_that_rises_before_all_members_know_it_is_seen()
+    public void Detects_a_read_that_skips_or_alters_a_message()
     {
-        var level = new LevelKnown();
-        level.Runs(M2, 1);
-        Breaks(nameof(LevelKnown), () => level.Executed(Executed(1, new RaiseLevelCommand(2), result: Ok), [M2]));
-        level.Runs(M2, 2);
-        level.Executed(Executed(1, new RaiseLevelCommand(2), result: Ok), [M2]);
-        Assert.Equal(2, level.Now);
+        var offsets = new TopicOffsetChecker();
+        offsets.OnApplied(CreateExecution(1, CreatePublishCommand("a", "b"), 1, 2));
+        var checker = new TopicReadChecker(offsets);
+        checker.CheckPage(new TopicCursor(0, 1), CreatePage(1, "a", "b"));
+        checker.CheckEndOfTopic(new TopicCursor(1, 3));
+        AssertViolation(nameof(TopicReadChecker), () => checker.CheckPage(new TopicCursor(1, 1), CreatePage(2, "b")));
+        AssertViolation(nameof(TopicReadChecker), () => checker.CheckPage(new TopicCursor(1, 1), CreatePage(1, "b")));
+        AssertViolation(nameof(TopicReadChecker), () => checker.CheckEndOfTopic(new TopicCursor(1, 2)));
     }
 
-    private static PublishCommand Publish(params string[] messages) =>
+    [Fact]
+    public void Detects_trimming_without_retention_or_past_the_older_checkpoint()
+    {
+        var checker = new RetentionChecker();
+        checker.OnApplied(CreateExecution(1, CreatePublishCommand("a"), 1, 1), CreateTopicDescription(first: 1));
+        AssertViolation(nameof(RetentionChecker), () =>
+            checker.OnApplied(CreateExecution(2, CreatePublishCommand("b"), 2, 2), CreateTopicDescription(first: 2))
+        );
+        checker.OnApplied(
+            CreateExecution(2, new SealCheckpointCommand("t", 7, 1, 3), result: OkResult),
+            CreateTopicDescription(first: 1)
+        );
+        checker.OnApplied(
+            CreateExecution(3, new SealCheckpointCommand("t", 8, 1, 6), result: OkResult),
+            CreateTopicDescription(first: 4)
+        );
+        AssertViolation(nameof(RetentionChecker), () =>
+            checker.OnApplied(CreateExecution(4, CreatePublishCommand("c"), 9, 9), CreateTopicDescription(first: 5))
+        );
+    }
+
+    [Fact]
+    public void Detects_an_incorrect_offset_out_of_range_response()
+    {
+        var outOfRangePage = new TopicPage(TopicPageKind.OffsetOutOfRange, 1, [])
+        {
+            NextCursor = new TopicCursor(1, 4),
+            CheckpointOffset = 3,
+        };
+        RetentionChecker.CheckOffsetOutOfRange(new TopicCursor(1, 1), outOfRangePage, CreateTopicDescription(first: 2));
+        AssertViolation(nameof(RetentionChecker), () =>
+            RetentionChecker.CheckOffsetOutOfRange(
+                new TopicCursor(1, 2),
+                outOfRangePage,
+                CreateTopicDescription(first: 2)
+            )
+        );
+        AssertViolation(nameof(RetentionChecker), () =>
+            RetentionChecker.CheckOffsetOutOfRange(
+                new TopicCursor(1, 1),
+                outOfRangePage with
+                {
+                    CheckpointOffset = 2,
+                },
+                CreateTopicDescription(first: 2)
+            )
+        );
+    }
+
+    [Fact]
+    public void Detects_a_replica_that_skipped_or_repeated_a_message()
+    {
+        var offsets = new TopicOffsetChecker();
+        offsets.OnApplied(CreateExecution(1, CreatePublishCommand("a", "!", "b"), 1, 3));
+        var checker = new ReplicaStateChecker(offsets);
+        var (a, b) = (ReplicaClient.Apply(0, "a"), ReplicaClient.Apply(ReplicaClient.Apply(0, "a"), "b"));
+        checker.CheckState(1, 3, b);
+        checker.CheckState(1, 2, a);
+        AssertViolation(nameof(ReplicaStateChecker), () => checker.CheckState(1, 3, a));
+        AssertViolation(nameof(ReplicaStateChecker), () => checker.CheckState(1, 3, ReplicaClient.Apply(b, "b")));
+        AssertViolation(nameof(ReplicaStateChecker), () => checker.CheckState(1, 4, b));
+    }
+
+    [Fact]
+    public void Detects_a_feature_level_raised_before_all_members_support_it()
+    {
+        var checker = new FeatureLevelChecker();
+        checker.SetSupportedLevel(Member2, 1);
+        AssertViolation(nameof(FeatureLevelChecker), () =>
+            checker.OnApplied(CreateExecution(1, new RaiseFeatureLevelCommand(2), result: OkResult), [Member2])
+        );
+        checker.SetSupportedLevel(Member2, 2);
+        checker.OnApplied(CreateExecution(1, new RaiseFeatureLevelCommand(2), result: OkResult), [Member2]);
+        Assert.Equal(2, checker.CurrentLevel);
+    }
+
+    private static PublishCommand CreatePublishCommand(params string[] messages) =>
         new("t", [.. messages.Select(message => new MessageContent(Encoding.ASCII.GetBytes(message)))]);
 
-    private static TopicView Topic(long first) => new("t", 1, first, 9, 0, default, 0, new Dictionary<string, long>());
+    private static TopicDescription CreateTopicDescription(long first) =>
+        new("t", 1, first, 9, 0, default, 0, new Dictionary<string, long>());
 
-    private static TopicPage Page(long first, params string[] messages) =>
+    private static TopicPage CreatePage(long first, params string[] messages) =>
         new(
             TopicPageKind.Messages,
             1,
             [
                 .. messages.Select(
-                    (message, place) =>
-                        new StoredMessage(first + place, 0, "", Encoding.ASCII.GetBytes(message), Skipped: false)
+                    (message, index) =>
+                        new StoredMessage(first + index, 0, "", Encoding.ASCII.GetBytes(message), IsSkipped: false)
                 ),
             ]
         )
         {
-            Next = new TopicPlace(1, first + messages.Length),
+            NextCursor = new TopicCursor(1, first + messages.Length),
         };
 }

@@ -6,29 +6,29 @@ namespace Ordo.Simulation.Tests.Engine;
 public sealed class EventQueueTests
 {
     [Fact]
-    public void Events_come_by_instant_and_then_by_arrival()
+    public void Runs_events_by_due_time_and_then_in_scheduling_order()
     {
         var events = new EventQueue();
-        var seen = new List<string>();
-        events.At(new Instant(20), () => seen.Add("late"));
-        events.At(new Instant(10), () =>
+        var executed = new List<string>();
+        events.ScheduleAt(new Instant(20), () => executed.Add("late"));
+        events.ScheduleAt(new Instant(10), () =>
         {
-            seen.Add("early");
-            events.At(new Instant(5), () => seen.Add("overdue"));
-            events.After(TimeSpan.FromMicroseconds(10), () => seen.Add("as late, arrived later"));
+            executed.Add("early");
+            events.ScheduleAt(new Instant(5), () => executed.Add("overdue"));
+            events.ScheduleAfter(TimeSpan.FromMicroseconds(10), () => executed.Add("as late, arrived later"));
         });
         while (events.RunNext(new Instant(100))) { }
 
-        Assert.Equal(["early", "overdue", "late", "as late, arrived later"], seen);
-        Assert.Equal(4, events.Executed);
+        Assert.Equal(["early", "overdue", "late", "as late, arrived later"], executed);
+        Assert.Equal(4, events.ExecutedCount);
         Assert.Equal(new Instant(100), events.Now);
     }
 
     [Fact]
-    public void Time_does_not_pass_the_instant_asked_for()
+    public void RunNext_does_not_advance_past_the_time_limit()
     {
         var events = new EventQueue();
-        events.At(new Instant(50), () => Assert.Fail("too early"));
+        events.ScheduleAt(new Instant(50), () => Assert.Fail("too early"));
         Assert.False(events.RunNext(new Instant(50)));
         Assert.Equal(new Instant(50), events.Now);
     }

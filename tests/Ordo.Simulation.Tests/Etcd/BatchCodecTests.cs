@@ -6,30 +6,40 @@ namespace Ordo.Server.Backends.Etcd.Tests;
 public sealed class BatchCodecTests
 {
     /// <summary>Few lengths and few bytes, so that many commands are like the one before them.</summary>
-    private static readonly Gen<byte[]> Command =
+    private static readonly Gen<byte[]> CommandGen =
         from length in Gen.Elements(1, 9, 9, 9, 255, 255, 256)
         from bytes in Gen.Frequency((20, Gen.Constant((byte)0)), (1, Gen.Elements<byte>(1, 255))).ArrayOf(length)
         select bytes;
 
     [Fact]
-    public void What_is_written_is_read() =>
-        Prop.ForAll(Command.ArrayOf().ToArbitrary(), Gen.Choose(0, int.MaxValue).ToArbitrary(), (commands, age) =>
-            {
-                List<ReadOnlyMemory<byte>> read = [];
-                Assert.True(BatchCodec.TryRead(BatchCodec.Write(age, Queued(commands)), out var readAge, read));
-                Assert.Equal(age, readAge);
-                Assert.Equal(commands, read.Select(command => command.ToArray()));
-            })
+    public void Batch_round_trips() =>
+        Prop.ForAll(
+                CommandGen.ArrayOf().ToArbitrary(),
+                Gen.Choose(0, int.MaxValue).ToArbitrary(),
+                (commands, clusterTimeMs) =>
+                {
+                    List<ReadOnlyMemory<byte>> decoded = [];
+                    Assert.True(
+                        BatchCodec.TryRead(
+                            BatchCodec.Write(clusterTimeMs, CreateQueue(commands)),
+                            out var decodedTimeMs,
+                            decoded
+                        )
+                    );
+                    Assert.Equal(clusterTimeMs, decodedTimeMs);
+                    Assert.Equal(commands, decoded.Select(command => command.ToArray()));
+                }
+            )
             .CheckWithTestSeed();
 
     [Fact]
-    public void No_damage_makes_it_throw() =>
-        Prop.ForAll(Command.ArrayOf().ToArbitrary(), Gen.Choose(0, 1 << 24).ToArbitrary(), (commands, damage) =>
+    public void TryRead_does_not_throw_on_corrupt_or_truncated_input() =>
+        Prop.ForAll(CommandGen.ArrayOf().ToArbitrary(), Gen.Choose(0, 1 << 24).ToArbitrary(), (commands, corruption) =>
             {
-                var value = BatchCodec.Write(ageMs: 1, Queued(commands)).ToArray();
-                value[(damage >> 8) % value.Length] = (byte)damage;
+                var value = BatchCodec.Write(clusterTimeMs: 1, CreateQueue(commands)).ToArray();
+                value[(corruption >> 8) % value.Length] = (byte)corruption;
                 BatchCodec.TryRead(value, out _, []);
-                BatchCodec.TryRead(value.AsMemory(0, damage % value.Length), out _, []);
+                BatchCodec.TryRead(value.AsMemory(0, corruption % value.Length), out _, []);
             })
             .CheckWithTestSeed();
 
@@ -37,13 +47,13 @@ public sealed class BatchCodecTests
     [InlineData(600_000, 3, 1)] // What etcd takes in one request.
     [InlineData((1 << 20) + 500, 2, 1)] // The largest command.
     [InlineData(1, 40_000, 1 << 15)] // What a term has places for.
-    public void What_a_batch_has_no_room_for_waits_for_the_next(int bytes, int commands, int taken)
+    public void Commands_that_exceed_the_batch_limits_stay_queued(int bytes, int commands, int expectedInBatch)
     {
-        var waiting = Queued(Enumerable.Repeat(new byte[bytes], commands));
-        BatchCodec.Write(ageMs: 1, waiting);
-        Assert.Equal(commands - taken, waiting.Count);
+        var pending = CreateQueue(Enumerable.Repeat(new byte[bytes], commands));
+        BatchCodec.Write(clusterTimeMs: 1, pending);
+        Assert.Equal(commands - expectedInBatch, pending.Count);
     }
 
-    private static Queue<ReadOnlyMemory<byte>> Queued(IEnumerable<byte[]> commands) =>
+    private static Queue<ReadOnlyMemory<byte>> CreateQueue(IEnumerable<byte[]> commands) =>
         new(commands.Select(command => (ReadOnlyMemory<byte>)command));
 }

@@ -10,7 +10,7 @@ namespace Ordo.Server.Backends.Etcd.Tests;
 /// </summary>
 public sealed class EtcdLeaderTests
 {
-    private const ulong Boot = 5;
+    private const ulong DefaultIncarnation = 5;
 
     private static readonly MemberId Self = new(1);
     private static readonly Instant Now = new(1);
@@ -19,88 +19,106 @@ public sealed class EtcdLeaderTests
     [InlineData(0)]
     [InlineData(1)]
     [InlineData(3)]
-    public void A_machine_that_was_copied_with_its_memory_gives_nobody_the_answers_of_the_other(int underWay)
+    public void Cloned_process_stops_on_a_batch_written_by_the_original(int commandsInFlight)
     {
-        var (original, copy) = (Begin(), Begin());
-        var first = Take(original, "invoices", commands: 2);
-        if (underWay > 0)
+        var (original, copy) = (CreateLeader(), CreateLeader());
+        var first = CreateStoredBatch(original, "invoices", commands: 2);
+        if (commandsInFlight > 0)
         {
-            Assert.NotEqual(first.Name, Take(copy, "orders", underWay).Name); // So neither overwrites the other.
+            Assert.NotEqual(first.Name, CreateStoredBatch(copy, "orders", commandsInFlight).Name); // So neither overwrites the other.
         }
 
         Assert.Contains(
             "Another process orders as member 1",
-            Assert.Throws<MemberInvariantException>(() => copy.Deliver([first], Now)).Message,
+            Assert.Throws<MemberInvariantException>(() => copy.AppendBatches([first], Now)).Message,
             StringComparison.Ordinal
         );
-        Assert.Empty(copy.Messages);
-        original.Deliver([first], Now);
-        Assert.Equal(2, Assert.IsType<AppendRequest>(Assert.Single(original.Messages)).Entries.Length);
+        Assert.Empty(copy.Outbox);
+        original.AppendBatches([first], Now);
+        Assert.Equal(2, Assert.IsType<AppendRequest>(Assert.Single(original.Outbox)).Entries.Length);
     }
 
     [Fact]
-    public void A_later_start_stops_an_earlier_one_and_not_the_other_way_round()
+    public void Newer_incarnation_stops_the_older_one_but_not_vice_versa()
     {
-        var (earlier, later) = (Begin(), Begin(Boot + 1));
-        later.Deliver([Take(earlier, "invoices", commands: 1)], Now);
+        var (earlier, later) = (CreateLeader(), CreateLeader(DefaultIncarnation + 1));
+        later.AppendBatches([CreateStoredBatch(earlier, "invoices", commands: 1)], Now);
         Assert.Throws<MemberInvariantException>(() =>
-            earlier.Deliver([Take(later, "invoices", commands: 1, Boot + 1)], Now)
+            earlier.AppendBatches([CreateStoredBatch(later, "invoices", commands: 1, DefaultIncarnation + 1)], Now)
         );
     }
 
     [Fact]
-    public void A_batch_whose_bytes_somebody_has_changed_is_not_delivered()
+    public void Rejects_a_batch_whose_value_was_modified()
     {
-        var leader = Begin();
-        var changed = Take(leader, "invoices", commands: 1) with { Value = Take(Begin(), "orders", commands: 1).Value };
+        var leader = CreateLeader();
+        var changed = CreateStoredBatch(leader, "invoices", commands: 1) with
+        {
+            Value = CreateStoredBatch(CreateLeader(), "orders", commands: 1).Value,
+        };
         Assert.Contains(
             "was not written by this version of Ordo",
-            Assert.Throws<MemberInvariantException>(() => leader.Deliver([changed], Now)).Message,
+            Assert.Throws<MemberInvariantException>(() => leader.AppendBatches([changed], Now)).Message,
             StringComparison.Ordinal
         );
     }
 
     [Fact]
-    public void A_member_that_has_much_to_catch_up_with_sets_the_pace()
+    public void Reports_a_member_as_lagging_until_it_acknowledges_the_backlog()
     {
-        var leader = Begin(Boot + 1);
+        var leader = CreateLeader(DefaultIncarnation + 1);
         for (var revision = 10; revision < 13; revision++)
         {
-            Assert.False(leader.IsFarAhead);
-            leader.Deliver([Take(Begin(), "invoices", commands: 30_000) with { Created = revision }], Now);
+            Assert.False(leader.IsMemberLagging);
+            leader.AppendBatches(
+                [CreateStoredBatch(CreateLeader(), "invoices", commands: 30_000) with { CreateRevision = revision }],
+                Now
+            );
         }
 
-        Assert.True(leader.IsFarAhead);
-        leader.Receive(new AppendAccepted(new(1), ((AppendRequest)leader.Messages[0]).Commit));
-        Assert.False(leader.IsFarAhead);
+        Assert.True(leader.IsMemberLagging);
+        leader.Receive(new AppendAccepted(new(1), ((AppendRequest)leader.Outbox[0]).LeaderCommit));
+        Assert.False(leader.IsMemberLagging);
     }
 
-    private static EtcdLeader Begin(ulong boot = Boot)
+    private static EtcdLeader CreateLeader(ulong incarnation = DefaultIncarnation)
     {
         var leader = new EtcdLeader(
             Self,
-            new Recovered(RaftRecovery.Empty, new OrdoState(), new Incarnation(boot, Record: 1), MemberNotes.None)
+            new RecoveredState(
+                RaftRecoveredState.Empty,
+                new OrdoState(),
+                new IncarnationRecord(incarnation, RecordNumber: 1),
+                MemberMetadata.Empty
+            )
         );
-        leader.Age.Hear(1000, Now, Now);
+        leader.Clock.Observe(1000, Now, Now);
         return leader;
     }
 
     /// <summary>The first batch of a start, as etcd holds it.</summary>
-    private static StoredKey Take(EtcdLeader leader, string sequence, int commands, ulong boot = Boot)
+    private static StoredKey CreateStoredBatch(
+        EtcdLeader leader,
+        string sequence,
+        int commands,
+        ulong incarnation = DefaultIncarnation
+    )
     {
-        leader.Receive(new ForwardedCommands(boot, First: 1, [.. Enumerable.Range(1, commands).Select(Command)]));
-        var (name, value) = leader.TakeBatch(Now)!.Value;
-        return new StoredKey(name, Created: 10, Changed: 10, value);
+        leader.Receive(
+            new ForwardedCommands(incarnation, FirstNumber: 1, [.. Enumerable.Range(1, commands).Select(EncodeCommand)])
+        );
+        var (name, value) = leader.DequeueBatch(Now)!.Value;
+        return new StoredKey(name, CreateRevision: 10, ModRevision: 10, value);
 
-        ReadOnlyMemory<byte> Command(int number)
+        ReadOnlyMemory<byte> EncodeCommand(int number)
         {
             var writer = new ByteWriter();
             CommandCodec.Encode(
                 writer,
-                new Origin(Self, boot, (ulong)number),
+                new Origin(Self, incarnation, (ulong)number),
                 timeMs: 0,
                 session: null,
-                new NextCommand(sequence)
+                new NextIdsCommand(sequence)
             );
             return writer.WrittenMemory;
         }

@@ -9,83 +9,90 @@ namespace Ordo.Server.Backends.Etcd.Tests;
 /// </summary>
 internal sealed class SimulatedEtcd
 {
-    private static readonly TimeSpan LeaseFor = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan LeaseDuration = TimeSpan.FromSeconds(5);
 
-    private readonly World _world;
+    private readonly SimulationWorld _world;
     private readonly SeededRandom _random;
-    private readonly Dictionary<string, StoredKey> _log = [];
+    private readonly Dictionary<string, StoredKey> _keys = [];
     private readonly List<StoredKey> _puts = []; // As a watch tells them: those that overwrite, too.
     private readonly Dictionary<MemberId, MemberStatus> _statuses = [];
-    private readonly Dictionary<MemberId, long> _covered = [];
-    private Connection? _holder;
-    private Instant _heldUntil;
-    private long _clockMs;
-    private Instant _silentUntil = new(0);
+    private readonly Dictionary<MemberId, long> _snapshotRevisions = [];
+    private Connection? _leaseHolder;
+    private Instant _leaseExpiresAt;
+    private long _clusterTimeMs;
+    private Instant _unavailableUntil = new(0);
 
-    public SimulatedEtcd(ulong seed, SeedProfile profile)
+    public SimulatedEtcd(ulong seed, SimulationProfile profile)
     {
-        _world = new World(seed, profile, carrier: (process, recovered) => new Connection(this, process, recovered));
-        _random = _world.RandomFor("etcd");
+        _world = new SimulationWorld(seed, profile, backendFactory: (process, recovered) =>
+            new Connection(this, process, recovered)
+        );
+        _random = _world.CreateRandom("etcd");
         for (
-            var at = TimeSpan.FromSeconds(2);
-            at < TimeSpan.FromSeconds(48);
-            at += _random.Between(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(15))
+            var time = TimeSpan.FromSeconds(2);
+            time < TimeSpan.FromSeconds(48);
+            time += _random.NextInRange(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(15))
         )
         {
-            _world.Events.After(at, () =>
-                _silentUntil =
-                    _world.Events.Now + _random.Between(TimeSpan.FromMilliseconds(10), TimeSpan.FromSeconds(2))
+            _world.Events.ScheduleAfter(time, () =>
+                _unavailableUntil =
+                    _world.Events.Now + _random.NextInRange(TimeSpan.FromMilliseconds(10), TimeSpan.FromSeconds(2))
             );
         }
     }
 
     /// <summary>The world with its members.</summary>
-    public World World => _world;
+    public SimulationWorld World => _world;
 
     /// <summary>How many keys were removed because all snapshots cover them.</summary>
-    public long Trimmed { get; private set; }
+    public long TrimmedKeyCount { get; private set; }
 
     private long Revision { get; set; } = 7;
 
     /// <summary>How many puts arrived when their key had been written already.</summary>
-    public long Overwritten { get; private set; }
+    public long OverwrittenKeyCount { get; private set; }
 
     /// <summary>
     /// Lets something reach etcd, and its answer come back. One of both may be lost, or there is no majority: then it
     /// is tried again.
     /// </summary>
-    private void Ask(MemberProcess process, Func<Action> ask) => process.Later(_world.ClientDelay(), () =>
+    private void SendRequest(MemberProcess process, Func<Action> request) =>
+        process.Schedule(_world.PickClientDelay(), () =>
         {
-            var isSilent = _world.Events.Now < _silentUntil;
-            var answer = isSilent ? null : ask();
-            if (answer is not null && !_random.Chance(0.02))
+            var isUnavailable = _world.Events.Now < _unavailableUntil;
+            var onResponse = isUnavailable ? null : request();
+            if (onResponse is not null && !_random.NextBool(0.02))
             {
-                process.Later(_world.ClientDelay() + _random.Between(TimeSpan.Zero, _world.Profile.Flush.Max), answer);
+                process.Schedule(
+                    _world.PickClientDelay() + _random.NextInRange(TimeSpan.Zero, _world.Profile.FlushLatency.Max),
+                    onResponse
+                );
             }
             else
             {
-                process.Later(_random.Between(TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(500)), () =>
-                    Ask(process, ask)
+                process.Schedule(
+                    _random.NextInRange(TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(500)),
+                    () => SendRequest(process, request)
                 );
             }
         });
 
     private void Put(string name, ReadOnlyMemory<byte> value)
     {
-        Revision += 1 + _random.Below(3); // Others write, too.
-        var before = _log.GetValueOrDefault(name);
-        _puts.Add(_log[name] = new StoredKey(name, before?.Created ?? Revision, Revision, value));
-        Overwritten += before is null ? 0 : 1;
+        Revision += 1 + _random.Next(3); // Others write, too.
+        var existing = _keys.GetValueOrDefault(name);
+        _puts.Add(_keys[name] = new StoredKey(name, existing?.CreateRevision ?? Revision, Revision, value));
+        OverwrittenKeyCount += existing is null ? 0 : 1;
     }
 
-    private KeysRead Read(List<KeyRange> ranges) =>
+    private KeyReadResult Read(List<KeyRange> ranges) =>
         new(
             Revision,
             [
-                .. _log.Values.Where(key =>
+                .. _keys.Values.Where(key =>
                     ranges.Exists(range =>
-                        string.CompareOrdinal(range.From, key.Name) <= 0
-                        && string.CompareOrdinal(key.Name, range.Before) < 0
+                        string.CompareOrdinal(range.Start, key.Name) <= 0
+                        && string.CompareOrdinal(key.Name, range.End) < 0
                     )
                 ),
             ]
@@ -94,187 +101,207 @@ internal sealed class SimulatedEtcd
     /// <summary>Removes what all durable snapshots cover; a name that is gone is new again.</summary>
     private void Trim()
     {
-        var floor = _world.Members.Min(member => _covered.GetValueOrDefault(member));
-        Trimmed += _puts.Where(put => put.Created < floor).Count(put => _log.Remove(put.Name));
-        _puts.RemoveAll(put => put.Created < floor);
+        var minSnapshotRevision = _world.Members.Min(member => _snapshotRevisions.GetValueOrDefault(member));
+        TrimmedKeyCount += _puts
+            .Where(put => put.CreateRevision < minSnapshotRevision)
+            .Count(put => _keys.Remove(put.Name));
+        _puts.RemoveAll(put => put.CreateRevision < minSnapshotRevision);
     }
 
-    /// <summary>The way of one member's process to etcd, as <see cref="EtcdCarrier"/> is in production.</summary>
-    private sealed class Connection : Simulation.ICarrier
+    /// <summary>The way of one member's process to etcd, as <see cref="EtcdBackend"/> is in production.</summary>
+    private sealed class Connection : Simulation.ISimulatedLogBackend
     {
-        private static readonly TimeSpan BeatEvery = TimeSpan.FromMilliseconds(50); // The shortest time-out of an election is 80 ms here.
+        private static readonly TimeSpan HeartbeatInterval = TimeSpan.FromMilliseconds(50); // The shortest time-out of an election is 80 ms here.
 
         private readonly SimulatedEtcd _etcd;
         private readonly MemberProcess _process;
         private readonly EtcdLeader _leader;
-        private readonly HashSet<Hello> _greeted = [];
-        private long _read;
+        private readonly HashSet<Handshake> _postedHandshakes = [];
+        private long _lastWatchedRevision;
 
-        public Connection(SimulatedEtcd etcd, MemberProcess process, Recovered recovered)
+        public Connection(SimulatedEtcd etcd, MemberProcess process, RecoveredState recovered)
         {
             (_etcd, _process) = (etcd, process);
-            _leader = new EtcdLeader(process.Self, recovered);
-            _read = _leader.Revision - 1;
+            _leader = new EtcdLeader(process.IdWithGeneration, recovered);
+            _lastWatchedRevision = _leader.LastRevision - 1;
             process.Post(
-                new GreetedInput(
-                    process.HelloTo(Formation.Carrier) with
+                new HandshakeInput(
+                    process.BeginHandshake(BootstrapMachine.ExternalBackendId) with
                     {
-                        From = Formation.Carrier,
-                        Level = int.MaxValue,
+                        From = BootstrapMachine.ExternalBackendId,
+                        MaxFeatureLevel = int.MaxValue,
                     }
                 )
             );
-            _etcd.Ask(process, Register);
+            _etcd.SendRequest(process, Register);
         }
 
         public void Send(PeerMessage message)
         {
             _leader.Receive(message);
-            Tell();
-            Pump();
+            FlushOutbox();
+            WriteNextBatch();
             if (message is MemberStatus status)
             {
-                _etcd._statuses[_process.Self] = status;
+                _etcd._statuses[_process.IdWithGeneration] = status;
             }
 
-            if (_leader.TakeReads() is { Count: > 0 } reads)
+            if (_leader.DequeueReads() is { Count: > 0 } reads)
             {
-                var lacking = _leader.Lacking();
-                _etcd.Ask(_process, () =>
+                var missingRanges = _leader.GetMissingRanges();
+                _etcd.SendRequest(_process, () =>
                 {
-                    var found = _etcd.Read(lacking);
+                    var found = _etcd.Read(missingRanges);
                     return () =>
                     {
-                        _leader.Confirm(found, reads);
-                        Tell();
+                        _leader.ConfirmReads(found, reads);
+                        FlushOutbox();
                     };
                 });
             }
         }
 
-        public void Saved(Raft.LogIndex index) => _leader.Saved(index);
+        public void OnSnapshotSaved(Raft.LogIndex index) => _leader.OnSnapshotSaved(index);
 
         /// <summary>What its snapshot ends with must stay, and must still be there.</summary>
         private Action Register()
         {
-            _etcd._covered[_process.Id] = _leader.Revision;
-            _etcd._clockMs = _etcd._clockMs > 0 ? _etcd._clockMs : _process.Host.Clock.WallMs(_etcd._world.Events.Now);
-            if (!_leader.GoesOnWith(_etcd._puts.Find(put => put.Created >= _leader.Revision)))
+            _etcd._snapshotRevisions[_process.Id] = _leader.LastRevision;
+            _etcd._clusterTimeMs =
+                _etcd._clusterTimeMs > 0
+                    ? _etcd._clusterTimeMs
+                    : _process.Host.Clock.GetWallClockMs(_etcd._world.Events.Now);
+            if (!_leader.MatchesLastBatch(_etcd._puts.Find(put => put.CreateRevision >= _leader.LastRevision)))
             {
-                throw new Violation(
+                throw new InvariantViolationException(
                     "EtcdIsWhole",
-                    $"M{_process.Id} does not find what it had last, at revision {_leader.Revision}"
+                    $"M{_process.Id} does not find what it had last, at revision {_leader.LastRevision}"
                 );
             }
 
             return () =>
             {
-                Beat();
-                Watch();
-                Tend();
+                SendHeartbeat();
+                PollWatch();
+                RunMaintenance();
             };
         }
 
         /// <summary>
         /// Some of what is new, or all of it, a moment later: watches lag, break, and go on where they were.
         /// </summary>
-        private void Watch()
+        private void PollWatch()
         {
-            var most = _etcd._random.Chance(0.5) ? int.MaxValue : _etcd._random.Below(5);
-            var news = _etcd._puts.Skip(_etcd._puts.FindLastIndex(put => put.Changed <= _read) + 1).Take(most).ToList();
-            _leader.Deliver(news, _process.Now);
-            _read = news.LastOrDefault()?.Changed ?? _read;
-            Tell();
-            Pump();
-            _process.Later(
-                _etcd._random.Between(
+            var maxEvents = _etcd._random.NextBool(0.5) ? int.MaxValue : _etcd._random.Next(5);
+            var events = _etcd
+                ._puts.Skip(_etcd._puts.FindLastIndex(put => put.ModRevision <= _lastWatchedRevision) + 1)
+                .Take(maxEvents)
+                .ToList();
+            _leader.AppendBatches(events, _process.Now);
+            _lastWatchedRevision = events.LastOrDefault()?.ModRevision ?? _lastWatchedRevision;
+            FlushOutbox();
+            WriteNextBatch();
+            _process.Schedule(
+                _etcd._random.NextInRange(
                     TimeSpan.FromMicroseconds(100),
-                    TimeSpan.FromMilliseconds(_etcd._random.Chance(0.02) ? 1000 : 5)
+                    TimeSpan.FromMilliseconds(_etcd._random.NextBool(0.02) ? 1000 : 5)
                 ),
-                Watch
+                PollWatch
             );
         }
 
-        private void Pump()
+        private void WriteNextBatch()
         {
-            if (_leader.TakeBatch(_process.Now) is not var (name, value))
+            if (_leader.DequeueBatch(_process.Now) is not var (name, value))
             {
                 return;
             }
 
-            if (_etcd._random.Chance(0.05))
+            if (_etcd._random.NextBool(0.05))
             {
                 // The first try hangs somewhere, and may outlive the second, the key, and the process.
-                _etcd._world.Events.After(_etcd._random.Between(TimeSpan.Zero, TimeSpan.FromSeconds(8)), () =>
-                    _etcd.Put(name, value)
+                _etcd._world.Events.ScheduleAfter(
+                    _etcd._random.NextInRange(TimeSpan.Zero, TimeSpan.FromSeconds(8)),
+                    () => _etcd.Put(name, value)
                 );
             }
 
-            _etcd.Ask(_process, () =>
+            _etcd.SendRequest(_process, () =>
             {
                 _etcd.Put(name, value);
                 return () =>
                 {
-                    _leader.Stored();
-                    Pump();
+                    _leader.OnBatchStored();
+                    WriteNextBatch();
                 };
             });
         }
 
-        private void Beat() => _etcd.Ask(_process, () => () =>
+        private void SendHeartbeat() => _etcd.SendRequest(_process, () => () =>
                 {
-                    _leader.Beat();
-                    Tell();
-                    _process.Later(BeatEvery, Beat);
+                    _leader.SendHeartbeat();
+                    FlushOutbox();
+                    _process.Schedule(HeartbeatInterval, SendHeartbeat);
                 });
 
         /// <summary>
         /// Whoever holds the lease makes the age; and members hear of each other, and tell what may go.
         /// </summary>
-        private void Tend() => _etcd.Ask(_process, () =>
+        private void RunMaintenance() => _etcd.SendRequest(_process, () =>
             {
                 var now = _etcd._world.Events.Now;
-                if (_etcd._holder == this || now >= _etcd._heldUntil)
+                if (_etcd._leaseHolder == this || now >= _etcd._leaseExpiresAt)
                 {
-                    (_etcd._holder, _etcd._heldUntil) = (this, now + LeaseFor);
+                    (_etcd._leaseHolder, _etcd._leaseExpiresAt) = (this, now + LeaseDuration);
                 }
 
-                var holds = _etcd._holder == this;
-                var (clockMs, askedAt) = (_etcd._clockMs, _process.Now);
-                _etcd._covered[_process.Id] = Math.Max(_etcd._covered[_process.Id], _leader.Covered);
+                var holdsLease = _etcd._leaseHolder == this;
+                var (clusterTimeMs, requestedAt) = (_etcd._clusterTimeMs, _process.Now);
+                _etcd._snapshotRevisions[_process.Id] = Math.Max(
+                    _etcd._snapshotRevisions[_process.Id],
+                    _leader.SnapshotRevision
+                );
                 _etcd.Trim();
                 return () =>
                 {
-                    _leader.Age.Hear(clockMs, askedAt, _process.Now);
-                    if (holds && _etcd._clockMs == clockMs && _leader.Age.At(_process.Now) is { } age)
+                    _leader.Clock.Observe(clusterTimeMs, requestedAt, _process.Now);
+                    if (
+                        holdsLease
+                        && _etcd._clusterTimeMs == clusterTimeMs
+                        && _leader.Clock.Estimate(_process.Now) is { } estimateMs
+                    )
                     {
-                        _leader.Age.Hear(_etcd._clockMs = age, _process.Now, _process.Now);
-                    }
-
-                    foreach (var (other, status) in _etcd._statuses.Where(other => other.Key != _process.Self))
-                    {
-                        _process.Post(new PeerInput(other, status));
+                        _leader.Clock.Observe(_etcd._clusterTimeMs = estimateMs, _process.Now, _process.Now);
                     }
 
                     foreach (
-                        var other in _etcd
-                            ._world.Hosts.Where(host => host.Id != _process.Id && host.Process is not null)
-                            .Select(host => host.Process!.HelloTo(_process.Self))
-                            .Where(_greeted.Add)
+                        var (other, status) in _etcd._statuses.Where(other => other.Key != _process.IdWithGeneration)
                     )
                     {
-                        _process.Post(new GreetedInput(other));
+                        _process.Post(new PeerMessageInput(other, status));
                     }
 
-                    Pump();
-                    _process.Later(TimeSpan.FromSeconds(1), Tend);
+                    foreach (
+                        var handshake in _etcd
+                            ._world.Hosts.Where(host => host.Id != _process.Id && host.Process is not null)
+                            .Select(host => host.Process!.BeginHandshake(_process.IdWithGeneration))
+                            .Where(_postedHandshakes.Add)
+                    )
+                    {
+                        _process.Post(new HandshakeInput(handshake));
+                    }
+
+                    WriteNextBatch();
+                    _process.Schedule(TimeSpan.FromSeconds(1), RunMaintenance);
                 };
             });
 
-        private void Tell()
+        private void FlushOutbox()
         {
-            _leader.Messages.ForEach(message => _process.Post(new PeerInput(Formation.Carrier, message)));
-            _leader.Messages.Clear();
+            _leader.Outbox.ForEach(message =>
+                _process.Post(new PeerMessageInput(BootstrapMachine.ExternalBackendId, message))
+            );
+            _leader.Outbox.Clear();
         }
     }
 }

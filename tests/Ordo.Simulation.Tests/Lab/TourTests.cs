@@ -12,72 +12,78 @@ public sealed class TourTests
         File.ReadAllBytes(Path.Combine(Repository.Root, "tools/Ordo.Lab/wwwroot/tours.json"))
     );
 
-    public static TheoryData<string> Names =>
+    public static TheoryData<string> TourNames =>
         [.. Tours.RootElement.EnumerateArray().Select(tour => tour.GetProperty("name").GetString()!)];
 
     [Theory]
-    [MemberData(nameof(Names))]
-    public void At_each_step_members_are_what_the_tour_says(string name)
+    [MemberData(nameof(TourNames))]
+    public void Member_roles_match_the_tour_at_each_step(string name)
     {
         var tour = Tours.RootElement.EnumerateArray().Single(tour => tour.GetProperty("name").GetString() == name);
         var faults = tour.GetProperty("do")
             .GetString()!
             .Split(',', StringSplitOptions.RemoveEmptyEntries)
             .Select(fault => fault.Split('@'));
-        var experiment = new Experiment(
+        var experiment = new LabExperiment(
             tour.GetProperty("seed").GetUInt64(),
             tour.GetProperty("members").GetInt32(),
-            [.. faults.Select(fault => new ManualFault(At(double.Parse(fault[1])), fault[0]))]
+            [.. faults.Select(fault => new ManualFault(FromSeconds(double.Parse(fault[1])), fault[0]))]
         );
         foreach (var step in tour.GetProperty("steps").EnumerateArray())
         {
-            experiment.RunUntil(At(step.GetProperty("at").GetDouble()));
+            experiment.RunUntil(FromSeconds(step.GetProperty("at").GetDouble()));
             Assert.True(
                 step.TryGetProperty("lamp", out _)
-                    || step.GetProperty("roles").GetString() == string.Join(' ', experiment.World.Hosts.Select(RoleOf)),
-                $"{step}: {string.Join(' ', experiment.World.Hosts.Select(RoleOf))}"
+                    || step.GetProperty("roles").GetString()
+                        == string.Join(' ', experiment.World.Hosts.Select(FormatRole)),
+                $"{step}: {string.Join(' ', experiment.World.Hosts.Select(FormatRole))}"
             );
             Assert.True(
-                !step.TryGetProperty("right", out var right)
-                    || right.GetInt32() < step.GetProperty("answers").GetArrayLength()
+                !step.TryGetProperty("right", out var correctIndex)
+                    || correctIndex.GetInt32() < step.GetProperty("answers").GetArrayLength()
             );
         }
 
-        Assert.Null(experiment.Broken); // A promise that a machine breaks on purpose is broken by its defect alone.
+        Assert.Null(experiment.Violation); // A promise that a machine breaks on purpose is broken by its defect alone.
     }
 
     [Fact]
-    public void Who_is_far_behind_gets_a_snapshot()
+    public void Lagging_member_installs_a_snapshot()
     {
-        var experiment = new Experiment(3, 3, new ManualFault(At(2), "kill-1"), new ManualFault(At(8), "start-1"));
-        experiment.RunUntil(At(8.9));
+        var experiment = new LabExperiment(
+            3,
+            3,
+            new ManualFault(FromSeconds(2), "kill-1"),
+            new ManualFault(FromSeconds(8), "start-1")
+        );
+        experiment.RunUntil(FromSeconds(8.9));
         Assert.Equal(1, experiment.World.Counters.SnapshotsInstalled);
     }
 
     [Fact]
-    public void A_client_gets_its_id_from_another_member_than_it_asked_first()
+    public void Retry_on_another_member_returns_the_stored_id()
     {
-        var experiment = new Experiment(293, 3, new ManualFault(At(2), "kill-3"));
-        var told = new List<string>();
-        experiment.World.Watch.OnEnded = (attempt, ending, result) =>
+        var experiment = new LabExperiment(293, 3, new ManualFault(FromSeconds(2), "kill-3"));
+        var responses = new List<string>();
+        experiment.World.Observer.CommandCompleted = (attempt, outcome, result) =>
         {
-            if (attempt.Command is NextCommand { Name: "orders", Key: "5-4" })
+            if (attempt.Command is NextIdsCommand { Name: "orders", IdempotencyKey: "5-4" })
             {
-                told.Add(
-                    $"{attempt.Target.Id}: {(ending == Ending.Answered ? $"{result.First}, again: {result.Repeated}" : ending)}"
+                responses.Add(
+                    $"{attempt.Target.Id}: {(outcome == AttemptOutcome.Completed ? $"{result.FirstValue}, again: {result.IsReplayed}" : outcome)}"
                 );
             }
         };
-        experiment.RunUntil(At(2.2));
-        Assert.Equal(["3: Unknown", "2: 14, again: True"], told);
+        experiment.RunUntil(FromSeconds(2.2));
+        Assert.Equal(["3: Unknown", "2: 14, again: True"], responses);
     }
 
-    private static Instant At(double seconds) => new((long)Math.Round(seconds * 1e6));
+    private static Instant FromSeconds(double seconds) => new((long)Math.Round(seconds * 1e6));
 
-    private static string RoleOf(Host host) =>
+    private static string FormatRole(SimulatedHost host) =>
         host.Process is null ? "down"
         : host.Process.IsPaused ? "frozen"
-        : host.Serving!.Member!.Order.Role switch
+        : host.RunningProcess!.Member!.Raft.Role switch
         {
             RaftRole.Leader => "leader",
             RaftRole.Follower => "follower",

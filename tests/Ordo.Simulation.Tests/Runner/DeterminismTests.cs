@@ -7,33 +7,33 @@ namespace Ordo.Simulation.Tests.Runner;
 public sealed class DeterminismTests
 {
     public static TheoryData<ulong> Seeds =>
-        new(TestSeed.Range(TestRun.Rounds(defaultTier: 1, higherTiers: 3), variableCount: 0));
+        new(TestSeed.GetSeeds(TestRun.ChooseRounds(defaultTier: 1, higherTiers: 3), variableCount: 0));
 
     [Theory]
     [MemberData(nameof(Seeds))]
-    public void The_same_seed_gives_the_same_trace(ulong seed)
+    public void Same_seed_produces_the_same_trace(ulong seed)
     {
         using var first = new HashingWriter();
         using var second = new HashingWriter();
-        var run = SeedRun.Run(seed, trace: first);
-        var again = SeedRun.Run(seed, trace: second);
-        Assert.True(first.Lines > 10_000, $"only {first.Lines} lines");
-        Assert.Equal((run.Events, first.Lines, first.Hash), (again.Events, second.Lines, second.Hash));
+        var run = SimulationRun.Run(seed, trace: first);
+        var rerun = SimulationRun.Run(seed, trace: second);
+        Assert.True(first.LineCount > 10_000, $"only {first.LineCount} lines");
+        Assert.Equal((run.EventCount, first.LineCount, first.Hash), (rerun.EventCount, second.LineCount, second.Hash));
     }
 
     [Fact]
-    public void A_run_does_not_depend_on_being_traced()
+    public void Tracing_does_not_change_the_run()
     {
-        Assert.Equal(SeedRun.Run(4, trace: new HashingWriter()).Events, SeedRun.Run(4).Events);
+        Assert.Equal(SimulationRun.Run(4, trace: new HashingWriter()).EventCount, SimulationRun.Run(4).EventCount);
     }
 
     [Fact]
-    public void Another_seed_gives_another_trace()
+    public void Different_seeds_produce_different_traces()
     {
         using var first = new HashingWriter();
         using var second = new HashingWriter();
-        SeedRun.Run(5, trace: first);
-        SeedRun.Run(6, trace: second);
+        SimulationRun.Run(5, trace: first);
+        SimulationRun.Run(6, trace: second);
         Assert.NotEqual(first.Hash, second.Hash);
     }
 
@@ -44,12 +44,12 @@ public sealed class DeterminismTests
 
         public ulong Hash { get; private set; }
 
-        public int Lines { get; private set; }
+        public int LineCount { get; private set; }
 
         public override void WriteLine(string? value)
         {
-            Hash = Hash64.Of(Encoding.UTF8.GetBytes(value ?? ""), Hash);
-            Lines++;
+            Hash = Hash64.Compute(Encoding.UTF8.GetBytes(value ?? ""), Hash);
+            LineCount++;
         }
     }
 }

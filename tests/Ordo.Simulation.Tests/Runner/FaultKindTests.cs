@@ -6,37 +6,40 @@ namespace Ordo.Simulation.Tests.Runner;
 public sealed class FaultKindTests
 {
     [Fact]
-    public void A_kind_and_a_read_at_a_faulty_leader_that_never_happened_in_a_run_are_missed()
+    public void Reports_uncovered_fault_kinds_and_counters_after_100_seeds()
     {
         var totals = new RunTotals();
-        var run = SeedRun.Run(1);
+        var run = SimulationRun.Run(1);
         for (var seeds = 0; seeds < 99; seeds++)
         {
             totals.Add(run);
         }
 
-        Assert.Empty(totals.Missing());
+        Assert.Empty(totals.GetMissingCoverage());
         totals.Add(run);
-        var events = RunTotals.Needed.Where(name =>
-            run.Counters.All().Single(counter => counter.Name == name).Count == 0
+        var zeroCounters = RunTotals.RequiredCounters.Where(name =>
+            run.Counters.GetAll().Single(counter => counter.Name == name).Count == 0
         );
         Assert.Equal(
-            FaultKind.All.Select(kind => kind.Name).Except(run.Faults.Keys),
-            totals.Missing().Except(RunTotals.Needed)
+            FaultKind.All.Select(kind => kind.Name).Except(run.FaultCounts.Keys),
+            totals.GetMissingCoverage().Except(RunTotals.RequiredCounters)
         );
         Assert.Equal(
-            events,
-            totals.Missing().Intersect(RunTotals.Needed).OrderBy(name => Array.IndexOf(RunTotals.Needed, name))
+            zeroCounters,
+            totals
+                .GetMissingCoverage()
+                .Intersect(RunTotals.RequiredCounters)
+                .OrderBy(name => Array.IndexOf(RunTotals.RequiredCounters, name))
         );
-        Assert.Contains(nameof(Counters.ReadsAtFaultyLeader), RunTotals.Needed);
+        Assert.Contains(nameof(SimulationCounters.ReadsDuringLeaderFault), RunTotals.RequiredCounters);
     }
 
     [Fact]
-    public void Kinds_have_names_of_their_own_and_themes_name_kinds()
+    public void Fault_names_are_unique_and_themes_use_only_known_faults()
     {
         var names = FaultKind.All.Select(kind => kind.Name).ToList();
         Assert.Equal(names.Distinct(), names);
-        Assert.All(FaultTheme.Names.SelectMany(theme => FaultTheme.Named(theme).Kinds), kind =>
+        Assert.All(FaultTheme.Names.SelectMany(theme => FaultTheme.FromName(theme).Kinds), kind =>
             Assert.Contains(kind, names)
         );
     }

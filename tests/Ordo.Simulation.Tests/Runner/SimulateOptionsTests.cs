@@ -6,55 +6,55 @@ namespace Ordo.Simulation.Tests.Runner;
 public sealed class SimulateOptionsTests
 {
     [Fact]
-    public void Without_options_there_are_200_fresh_seeds()
+    public void Defaults_to_200_seeds_from_a_random_start()
     {
-        var options = Read();
-        Assert.Equal(200, options.Seeds);
-        Assert.False(options.Trace);
-        Assert.NotEqual(options.First, Read().First);
+        var options = Parse();
+        Assert.Equal(200, options.MaxSeeds);
+        Assert.False(options.WritesTrace);
+        Assert.NotEqual(options.FirstSeed, Parse().FirstSeed);
     }
 
     [Fact]
-    public void One_seed_by_itself_is_replayed_with_its_trace()
+    public void Seed_option_alone_replays_one_seed_with_a_trace()
     {
         Assert.Equal(
             new SimulateOptions
             {
-                First = 7,
-                Seeds = 1,
-                Trace = true,
+                FirstSeed = 7,
+                MaxSeeds = 1,
+                WritesTrace = true,
             },
-            Read("--seed", "7")
+            Parse("--seed", "7")
         );
         Assert.Equal(
             new SimulateOptions
             {
-                First = 7,
-                Seeds = 1,
-                Trace = true,
+                FirstSeed = 7,
+                MaxSeeds = 1,
+                WritesTrace = true,
                 Theme = "disks",
             },
-            Read("--seed", "7", "--theme", "disks")
+            Parse("--seed", "7", "--theme", "disks")
         );
     }
 
     [Fact]
-    public void A_number_of_seeds_and_hours_bound_the_run()
+    public void Seeds_and_hours_options_limit_the_run()
     {
         Assert.Equal(
             new SimulateOptions
             {
-                First = 7,
-                Seeds = 9,
+                FirstSeed = 7,
+                MaxSeeds = 9,
                 StopsAtFailure = true,
             },
-            Read("--seed", "7", "--seeds", "9", "--stop-at-failure")
+            Parse("--seed", "7", "--seeds", "9", "--stop-at-failure")
         );
-        var hours = Read("--hours", "1.5");
-        Assert.Equal((TimeSpan.FromMinutes(90), int.MaxValue), (hours.Simulated, hours.Seeds));
+        var hours = Parse("--hours", "1.5");
+        Assert.Equal((TimeSpan.FromMinutes(90), int.MaxValue), (hours.MaxSimulatedTime, hours.MaxSeeds));
         Assert.Equal(
             (TimeSpan.FromHours(1), 5),
-            (Read("--hours", "1", "--seeds", "5").Simulated, Read("--hours", "1", "--seeds", "5").Seeds)
+            (Parse("--hours", "1", "--seeds", "5").MaxSimulatedTime, Parse("--hours", "1", "--seeds", "5").MaxSeeds)
         );
     }
 
@@ -65,13 +65,13 @@ public sealed class SimulateOptionsTests
     [InlineData("--hours", "no")]
     [InlineData("--theme", "weather")]
     [InlineData("seeds")]
-    public void What_cannot_be_read_gets_one_line(params string[] args)
+    public void Invalid_arguments_produce_a_one_line_error(params string[] args)
     {
-        Assert.Null(SimulateOptions.TryRead(args, out var problem));
-        Assert.DoesNotContain('\n', problem);
-        Assert.Contains(args[0], problem);
+        Assert.Null(SimulateOptions.TryParse(args, out var error));
+        Assert.DoesNotContain('\n', error);
+        Assert.Contains(args[0], error);
     }
 
-    private static SimulateOptions Read(params string[] args) =>
-        SimulateOptions.TryRead(args, out _) ?? throw new InvalidOperationException("The command line was not read.");
+    private static SimulateOptions Parse(params string[] args) =>
+        SimulateOptions.TryParse(args, out _) ?? throw new InvalidOperationException("The command line was not read.");
 }

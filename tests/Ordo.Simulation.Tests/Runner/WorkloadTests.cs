@@ -13,12 +13,15 @@ public sealed class WorkloadTests
     public void Simulated_clusters_apply_every_kind_of_command_between_restarts_and_restores()
     {
         var missing = Enum.GetValues<CommandKind>().ToHashSet();
-        var counters = new Counters();
+        var counters = new SimulationCounters();
         for (ulong seed = 1; seed <= 10 && !IsComplete(); seed++)
         {
-            var profile = SeedProfile.Draw(new SeededRandom(seed), "restarts") with { HasRandomClients = true };
-            var world = new Simulation.World(seed, profile) { OnExecuted = Note };
-            var violation = Violation.In(world.Run);
+            var profile = SimulationProfile.CreateRandom(new SeededRandom(seed), "restarts") with
+            {
+                HasRandomClients = true,
+            };
+            var world = new Simulation.SimulationWorld(seed, profile) { CommandApplied = RecordAppliedKind };
+            var violation = InvariantViolationException.Capture(world.Run);
             Assert.True(violation is null, $"seed {seed}: {violation}");
             counters.Add(world.Counters);
         }
@@ -31,7 +34,7 @@ public sealed class WorkloadTests
 
         bool IsComplete() => missing.Count == 0 && counters is { RestartsFromSnapshot: > 0, RequestsFenced: > 0 };
 
-        void Note(Execution execution)
+        void RecordAppliedKind(CommandExecution execution)
         {
             if (execution.Result.Status == CommandStatus.Ok)
             {
@@ -64,9 +67,9 @@ public sealed class WorkloadTests
     [Fact]
     public void The_state_machine_depends_only_on_its_snapshot_and_repeats_no_number_after_restores()
     {
-        foreach (var seed in TestSeed.Range(1, TestRun.Rounds(defaultTier: 5, higherTiers: 100)))
+        foreach (var seed in TestSeed.GetSeeds(1, TestRun.ChooseRounds(defaultTier: 5, higherTiers: 100)))
         {
-            var violation = Violation.In(() => RunWithoutCluster(seed));
+            var violation = InvariantViolationException.Capture(() => RunWithoutCluster(seed));
             Assert.True(violation is null, $"seed {seed}: {violation}");
         }
     }
@@ -79,7 +82,7 @@ public sealed class WorkloadTests
         const long topicBytes = 300;
         Command? command = state switch
         {
-            { Level.Now: < FeatureLevel.Known } => new RaiseLevelCommand(FeatureLevel.Known),
+            { Level.Current: < FeatureLevel.MaxSupported } => new RaiseFeatureLevelCommand(FeatureLevel.MaxSupported),
             { Quotas.Current.TopicBytes: > topicBytes } => new SetQuotasCommand(
                 Quotas.Default with
                 {
@@ -94,37 +97,38 @@ public sealed class WorkloadTests
     private static void RunWithoutCluster(ulong seed)
     {
         var random = new SeededRandom(seed);
-        var numbers = new NumbersStayUnique();
-        var generator = new CommandGenerator(random, numbers);
+        var uniquenessChecker = new NumberUniquenessChecker();
+        var generator = new CommandGenerator(random, uniquenessChecker);
         var state = new OrdoState();
         for (var cluster = 0; cluster < 4; cluster++)
         {
-            var snapshots = new SnapshotDeterminesState(new Backup(state).Load, random, reloadChance: 0.5);
-            var backupAfter = random.Chance(0.25) ? CommandsPerCluster : random.Between(1, CommandsPerCluster);
-            Backup? backup = null;
+            var snapshots = new SnapshotEquivalenceChecker(new InMemoryBackup(state).Load, random, reloadChance: 0.5);
+            var backupAfter = random.NextBool(0.25) ? CommandsPerCluster : random.NextInRange(1, CommandsPerCluster);
+            InMemoryBackup? backup = null;
             for (var number = 1; number <= CommandsPerCluster; number++)
             {
-                var (command, session, principal) = NextSetupRequest(state) ?? generator.Next(snapshots.Readable);
-                var origin = new Origin(new MemberId(1), Boot: 1, (ulong)number);
-                var timeMs = state.TimeMs + (random.Chance(0.002) ? SessionTable.IdleMs + 1 : random.Below(100));
+                var (command, session, principal) = NextSetupRequest(state) ?? generator.Next(snapshots.ReadableState);
+                var origin = new Origin(new MemberId(1), Incarnation: 1, (ulong)number);
+                var timeMs =
+                    state.TimeMs + (random.NextBool(0.002) ? SessionTable.IdleTimeoutMs + 1 : random.Next(100));
                 var bytes = new ByteWriter();
-                CommandCodec.Encode(bytes, origin, timeMs, session, command, clockMs: timeMs + 1, principal);
+                CommandCodec.Encode(bytes, origin, timeMs, session, command, wallClockMs: timeMs + 1, principal);
 
-                var result = state.Apply(bytes.Written).Result;
-                var execution = new Execution(
+                var result = state.Apply(bytes.WrittenSpan).Result;
+                var execution = new CommandExecution(
                     state.Position,
                     new CommandEnvelope(origin, timeMs, session, command),
                     result
                 );
                 generator.OnResult(command, result);
-                snapshots.OnApplied(bytes.Written, execution, state.Hash);
-                numbers.OnApplied(execution);
-                backup = number == backupAfter ? new Backup(state) : backup;
+                snapshots.OnApplied(bytes.WrittenSpan, execution, state.Hash);
+                uniquenessChecker.OnApplied(execution);
+                backup = number == backupAfter ? new InMemoryBackup(state) : backup;
             }
 
             state = backup!.Load();
-            numbers.OnRestore(state);
-            state.BeginAnew([], nowMs: 0);
+            uniquenessChecker.OnRestore(state);
+            state.ResetForRestore([], nowMs: 0);
         }
     }
 }

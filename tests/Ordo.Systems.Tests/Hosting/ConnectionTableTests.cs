@@ -8,7 +8,7 @@ public sealed class ConnectionTableTests
     private readonly List<string> _closed = [];
 
     [Fact]
-    public void A_full_server_closes_its_oldest_silent_connection_and_keeps_the_active_one()
+    public void Full_server_evicts_the_oldest_silent_connection_not_the_active_one()
     {
         var server = new ConnectionTable.Group(_table, maxConnections: 3);
         Add(server, "peer").MarkActive();
@@ -17,7 +17,7 @@ public sealed class ConnectionTableTests
     }
 
     [Fact]
-    public void A_flood_of_active_connections_closes_the_least_recently_used_and_keeps_a_new_one()
+    public void Active_flood_evicts_the_least_recently_used_not_a_new_connection()
     {
         var server = new ConnectionTable.Group(_table, maxConnections: 4);
         var peer = Add(server, "peer");
@@ -32,7 +32,7 @@ public sealed class ConnectionTableTests
     }
 
     [Fact]
-    public void A_full_table_closes_the_connections_of_the_flooded_server()
+    public void Full_table_evicts_connections_of_the_flooded_server()
     {
         var quiet = new ConnectionTable.Group(_table, maxConnections: 100);
         var flooded = new ConnectionTable.Group(_table, maxConnections: 100);
@@ -43,7 +43,7 @@ public sealed class ConnectionTableTests
     }
 
     [Fact]
-    public void A_connection_that_has_ended_or_was_closed_no_longer_counts()
+    public void Disposed_or_evicted_connections_do_not_count_toward_the_limit()
     {
         var server = new ConnectionTable.Group(_table, maxConnections: 1);
         for (var count = 0; count <= _table.Capacity; count++)

@@ -15,10 +15,16 @@ public sealed class ClassicCodecTests
     [InlineData("s | 0 | x | 00", 0, "x", 0, true)]
     [InlineData("s | 0 | x | 005", 0, "x", 5, false)]
     [InlineData("s | 0 | Grüße | 1", 0, "Grüße", 1, false)]
-    public void A_start_is_read_from_both_ends(string text, long sequence, string name, long size, bool isMarked)
+    public void Parses_a_start_message_even_if_the_name_contains_delimiters(
+        string text,
+        long sequence,
+        string name,
+        long size,
+        bool supportsFastMode
+    )
     {
         Assert.True(ClassicCodec.TryReadStart(Encoding.UTF8.GetBytes(text), out var start));
-        Assert.Equal(new ClassicStart(sequence, name, size, isMarked), start);
+        Assert.Equal(new ClassicStartMessage(sequence, name, size, supportsFastMode), start);
     }
 
     [Theory]
@@ -36,15 +42,15 @@ public sealed class ClassicCodecTests
     [InlineData("s|0|a|5")]
     [InlineData("S | 0 | a | 5")]
     [InlineData("d | 0 | a | 5")]
-    public void What_is_no_start_is_none(string text) =>
+    public void Rejects_a_malformed_start_message(string text) =>
         Assert.False(ClassicCodec.TryReadStart(Encoding.UTF8.GetBytes(text), out _));
 
     [Fact]
-    public void A_name_that_is_no_utf8_is_none() =>
+    public void Rejects_a_name_that_is_not_valid_utf8() =>
         Assert.False(ClassicCodec.TryReadStart([.. "s | 0 | "u8, 0xC3, 0x28, .. " | 5"u8], out _));
 
     [Fact]
-    public void Data_is_cut_at_the_first_two_delimiters_only()
+    public void Splits_a_data_message_at_the_first_two_delimiters_only()
     {
         Assert.True(ClassicCodec.TryReadData("d | 12 |  | a | b | "u8, out var sequence, out var bytes));
         Assert.Equal((12, " | a | b | "), (sequence, Encoding.ASCII.GetString(bytes)));
@@ -58,10 +64,10 @@ public sealed class ClassicCodecTests
     [InlineData("a | 1 | 1024", 1, 1024L, false)]
     [InlineData("a | 1 | 01024", 1, 1024L, true)]
     [InlineData("a | 17", 17, null, false)]
-    public void An_acknowledgement_is_read(string text, long next, long? buffer, bool isMarked)
+    public void Parses_an_ack(string text, long nextSequence, long? bufferSize, bool supportsFastMode)
     {
         Assert.True(ClassicCodec.TryReadAck(Encoding.ASCII.GetBytes(text), out var ack));
-        Assert.Equal(new ClassicAck(next, buffer, isMarked), ack);
+        Assert.Equal(new ClassicAck(nextSequence, bufferSize, supportsFastMode), ack);
     }
 
     [Theory]
@@ -70,62 +76,79 @@ public sealed class ClassicCodecTests
     [InlineData("a | 1 | 2 | 3")]
     [InlineData("b | 1")]
     [InlineData("a | 1x")]
-    public void What_is_no_acknowledgement_is_none(string text) =>
+    public void Rejects_a_malformed_ack(string text) =>
         Assert.False(ClassicCodec.TryReadAck(Encoding.ASCII.GetBytes(text), out _));
 
     [Fact]
-    public void Messages_are_written_as_published()
+    public void Writes_messages_in_the_published_format()
     {
-        var into = new byte[ClassicCodec.MaxHeader];
+        var buffer = new byte[ClassicCodec.MaxHeaderSize];
         Assert.Equal(
             "s | 0 | a.txt | 5000",
-            Text(into, ClassicCodec.WriteStart(into, new ClassicStart(0, "a.txt", 5000, IsMarked: false)))
+            Decode(
+                buffer,
+                ClassicCodec.WriteStart(buffer, new ClassicStartMessage(0, "a.txt", 5000, SupportsFastMode: false))
+            )
         );
         Assert.Equal(
             "s | 0 | a.txt | 05000",
-            Text(into, ClassicCodec.WriteStart(into, new ClassicStart(0, "a.txt", 5000, IsMarked: true)))
+            Decode(
+                buffer,
+                ClassicCodec.WriteStart(buffer, new ClassicStartMessage(0, "a.txt", 5000, SupportsFastMode: true))
+            )
         );
-        Assert.Equal("d | 3 | ", Text(into, ClassicCodec.WriteDataHeader(into, 3)));
-        Assert.Equal("a | 1 | 1024", Text(into, ClassicCodec.WriteStartAck(into, 1, 1024, isMarked: false)));
-        Assert.Equal("a | 1 | 01024", Text(into, ClassicCodec.WriteStartAck(into, 1, 1024, isMarked: true)));
-        Assert.Equal("a | 4", Text(into, ClassicCodec.WriteDataAck(into, 4)));
+        Assert.Equal("d | 3 | ", Decode(buffer, ClassicCodec.WriteDataHeader(buffer, 3)));
+        Assert.Equal(
+            "a | 1 | 1024",
+            Decode(buffer, ClassicCodec.WriteStartAck(buffer, 1, 1024, supportsFastMode: false))
+        );
+        Assert.Equal(
+            "a | 1 | 01024",
+            Decode(buffer, ClassicCodec.WriteStartAck(buffer, 1, 1024, supportsFastMode: true))
+        );
+        Assert.Equal("a | 4", Decode(buffer, ClassicCodec.WriteDataAck(buffer, 4)));
     }
 
     [Fact]
-    public void The_longest_messages_fit()
+    public void Longest_messages_fit_the_maximum_sizes()
     {
-        var into = new byte[ClassicCodec.MaxHeader];
+        var buffer = new byte[ClassicCodec.MaxHeaderSize];
         Assert.NotEqual(
             0,
             ClassicCodec.WriteStart(
-                into,
-                new ClassicStart(ClassicCodec.MaxNumber, new string('x', 255), ClassicCodec.MaxNumber, IsMarked: true)
+                buffer,
+                new ClassicStartMessage(
+                    ClassicCodec.MaxNumber,
+                    new string('x', 255),
+                    ClassicCodec.MaxNumber,
+                    SupportsFastMode: true
+                )
             )
         );
         Assert.NotEqual(
             0,
             ClassicCodec.WriteStartAck(
-                into.AsSpan(0, ClassicCodec.MaxAck),
+                buffer.AsSpan(0, ClassicCodec.MaxAckSize),
                 ClassicCodec.MaxNumber + 1,
                 int.MaxValue,
-                isMarked: true
+                supportsFastMode: true
             )
         );
     }
 
     [Fact]
-    public void Starts_are_read_as_written()
+    public void Random_start_messages_round_trip()
     {
         var seed = (ulong)TestSeed.Get();
         var random = new SeededRandom(seed);
-        var into = new byte[ClassicCodec.MaxHeader];
+        var buffer = new byte[ClassicCodec.MaxHeaderSize];
         for (var i = 0; i < 2000; i++)
         {
             var name = string.Concat(
                 Enumerable
-                    .Range(0, random.Below(20))
+                    .Range(0, random.Next(20))
                     .Select(_ =>
-                        random.Below(4) switch
+                        random.Next(4) switch
                         {
                             0 => " | ",
                             1 => "0",
@@ -134,17 +157,17 @@ public sealed class ClassicCodecTests
                         }
                     )
             );
-            var start = new ClassicStart(
-                random.Between(0, ClassicCodec.MaxNumber),
+            var start = new ClassicStartMessage(
+                random.NextInRange(0, ClassicCodec.MaxNumber),
                 name,
-                random.Between(0, ClassicCodec.MaxNumber),
-                random.Chance(0.5)
+                random.NextInRange(0, ClassicCodec.MaxNumber),
+                random.NextBool(0.5)
             );
-            var size = ClassicCodec.WriteStart(into, start);
-            Assert.True(ClassicCodec.TryReadStart(into.AsSpan(0, size), out var read), $"seed {seed}");
-            Assert.Equal(start, read);
+            var size = ClassicCodec.WriteStart(buffer, start);
+            Assert.True(ClassicCodec.TryReadStart(buffer.AsSpan(0, size), out var parsed), $"seed {seed}");
+            Assert.Equal(start, parsed);
         }
     }
 
-    private static string Text(byte[] bytes, int size) => Encoding.UTF8.GetString(bytes, 0, size);
+    private static string Decode(byte[] bytes, int size) => Encoding.UTF8.GetString(bytes, 0, size);
 }

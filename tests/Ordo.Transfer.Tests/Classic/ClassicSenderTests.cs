@@ -9,63 +9,63 @@ namespace Ordo.Transfer.Tests.Classic;
 public sealed class ClassicSenderTests
 {
     private static readonly Peer Server = new(2, 7600);
-    private static readonly Instant Start = new(1_000_000);
+    private static readonly Instant StartTime = new(1_000_000);
 
     [Fact]
-    public void A_file_goes_in_messages_of_the_servers_size()
+    public void Splits_a_file_by_the_server_buffer_size()
     {
-        var sender = new ClassicSender(Server, "a.txt", 10, isMarked: false);
-        Assert.Equal(SenderStep.Send, sender.Begin(Start));
-        Assert.Equal("s | 0 | a.txt | 10", Outstanding(sender));
-        Assert.Equal(SenderStep.Read, sender.Receive(Server, "a | 1 | 16"u8));
-        Assert.Equal("d | 1 | 01234567", Fill(sender));
-        Assert.Equal(SenderStep.Read, sender.Receive(Server, "a | 2"u8));
-        Assert.Equal("d | 2 | 89", Fill(sender));
-        Assert.Equal(SenderStep.Done, sender.Receive(Server, "a | 3"u8));
-        Assert.Equal(10, sender.Acknowledged);
+        var sender = new ClassicSender(Server, "a.txt", 10, supportsFastMode: false);
+        Assert.Equal(ClassicSenderAction.Send, sender.Begin(StartTime));
+        Assert.Equal("s | 0 | a.txt | 10", GetPendingMessage(sender));
+        Assert.Equal(ClassicSenderAction.ReadFile, sender.Receive(Server, "a | 1 | 16"u8));
+        Assert.Equal("d | 1 | 01234567", FillPayload(sender));
+        Assert.Equal(ClassicSenderAction.ReadFile, sender.Receive(Server, "a | 2"u8));
+        Assert.Equal("d | 2 | 89", FillPayload(sender));
+        Assert.Equal(ClassicSenderAction.Done, sender.Receive(Server, "a | 3"u8));
+        Assert.Equal(10, sender.AckedBytes);
     }
 
     [Fact]
-    public void An_empty_file_is_a_start_alone()
+    public void Empty_file_needs_only_the_start_message()
     {
-        var sender = new ClassicSender(Server, "a", 0, isMarked: false);
-        sender.Begin(Start);
-        Assert.Equal(SenderStep.Done, sender.Receive(Server, "a | 1 | 1024"u8));
+        var sender = new ClassicSender(Server, "a", 0, supportsFastMode: false);
+        sender.Begin(StartTime);
+        Assert.Equal(ClassicSenderAction.Done, sender.Receive(Server, "a | 1 | 1024"u8));
     }
 
     [Fact]
-    public void A_silent_server_gets_five_transmissions_of_half_a_second_each()
+    public void Times_out_after_five_transmissions_half_a_second_apart()
     {
-        var sender = new ClassicSender(Server, "a", 1, isMarked: false);
-        Assert.Equal(SenderStep.Send, sender.Begin(Start));
+        var sender = new ClassicSender(Server, "a", 1, supportsFastMode: false);
+        Assert.Equal(ClassicSenderAction.Send, sender.Begin(StartTime));
         for (var i = 1; i < 5; i++)
         {
-            Assert.Equal(Start + TimeSpan.FromSeconds(0.5 * i), sender.Deadline);
-            Assert.Equal(SenderStep.Send, sender.Tick(sender.Deadline));
+            Assert.Equal(StartTime + TimeSpan.FromSeconds(0.5 * i), sender.Deadline);
+            Assert.Equal(ClassicSenderAction.Send, sender.Tick(sender.Deadline));
         }
 
-        Assert.Equal(Start + TimeSpan.FromSeconds(2.5), sender.Deadline);
-        Assert.Equal(SenderStep.GaveUp, sender.Tick(sender.Deadline));
-        Assert.Equal(Instant.Forever, sender.Deadline);
+        Assert.Equal(StartTime + TimeSpan.FromSeconds(2.5), sender.Deadline);
+        Assert.Equal(ClassicSenderAction.TimedOut, sender.Tick(sender.Deadline));
+        Assert.Equal(Instant.DistantFuture, sender.Deadline);
     }
 
     [Fact]
-    public void Each_message_has_its_own_five_transmissions()
+    public void Transmission_count_resets_for_each_message()
     {
-        var sender = Started(2000);
+        var sender = CreateStartedSender(2000);
         for (var i = 0; i < 4; i++)
         {
-            Assert.Equal(SenderStep.Send, sender.Tick(sender.Deadline));
+            Assert.Equal(ClassicSenderAction.Send, sender.Tick(sender.Deadline));
         }
 
-        Assert.Equal(SenderStep.Read, sender.Receive(Server, "a | 2"u8));
-        sender.Filled(Start);
+        Assert.Equal(ClassicSenderAction.ReadFile, sender.Receive(Server, "a | 2"u8));
+        sender.OnPayloadFilled(StartTime);
         for (var i = 0; i < 4; i++)
         {
-            Assert.Equal(SenderStep.Send, sender.Tick(sender.Deadline));
+            Assert.Equal(ClassicSenderAction.Send, sender.Tick(sender.Deadline));
         }
 
-        Assert.Equal(SenderStep.GaveUp, sender.Tick(sender.Deadline));
+        Assert.Equal(ClassicSenderAction.TimedOut, sender.Tick(sender.Deadline));
     }
 
     [Theory]
@@ -76,78 +76,82 @@ public sealed class ClassicSenderTests
     [InlineData("a | 2x")]
     [InlineData("")]
     [InlineData("d | 1 | x")]
-    public void Other_acknowledgements_change_nothing(string text)
+    public void Ignores_unexpected_acks(string text)
     {
-        var sender = Started(2000);
+        var sender = CreateStartedSender(2000);
         var deadline = sender.Deadline;
-        Assert.Equal(SenderStep.Wait, sender.Receive(Server, Encoding.ASCII.GetBytes(text)));
-        Assert.Equal((deadline, 0), (sender.Deadline, sender.Acknowledged));
+        Assert.Equal(ClassicSenderAction.Wait, sender.Receive(Server, Encoding.ASCII.GetBytes(text)));
+        Assert.Equal((deadline, 0), (sender.Deadline, sender.AckedBytes));
     }
 
     [Fact]
-    public void Others_cannot_acknowledge()
+    public void Ignores_acks_from_other_peers()
     {
-        var sender = Started(2000);
-        Assert.Equal(SenderStep.Wait, sender.Receive(Server with { Port = 7601 }, "a | 2"u8));
-        Assert.Equal(SenderStep.Wait, sender.Receive(Server with { Address = 3 }, "a | 2"u8));
+        var sender = CreateStartedSender(2000);
+        Assert.Equal(ClassicSenderAction.Wait, sender.Receive(Server with { Port = 7601 }, "a | 2"u8));
+        Assert.Equal(ClassicSenderAction.Wait, sender.Receive(Server with { Address = 3 }, "a | 2"u8));
     }
 
     [Fact]
-    public void A_start_is_acknowledged_only_with_a_buffer_size()
+    public void Ignores_a_start_ack_without_a_buffer_size()
     {
-        var sender = new ClassicSender(Server, "a", 1, isMarked: false);
-        sender.Begin(Start);
-        Assert.Equal(SenderStep.Wait, sender.Receive(Server, "a | 1"u8));
+        var sender = new ClassicSender(Server, "a", 1, supportsFastMode: false);
+        sender.Begin(StartTime);
+        Assert.Equal(ClassicSenderAction.Wait, sender.Receive(Server, "a | 1"u8));
     }
 
     [Fact]
-    public void A_buffer_without_room_for_a_byte_ends_it()
+    public void Fails_if_the_server_buffer_cannot_hold_any_payload()
     {
-        var sender = new ClassicSender(Server, "a", 1, isMarked: false);
-        sender.Begin(Start);
-        Assert.Equal(SenderStep.NoRoom, sender.Receive(Server, "a | 1 | 8"u8));
+        var sender = new ClassicSender(Server, "a", 1, supportsFastMode: false);
+        sender.Begin(StartTime);
+        Assert.Equal(ClassicSenderAction.BufferTooSmall, sender.Receive(Server, "a | 1 | 8"u8));
     }
 
     [Fact]
-    public void A_buffer_larger_than_a_datagram_is_used_as_far_as_udp_goes()
+    public void Caps_the_buffer_size_at_the_udp_maximum()
     {
-        var sender = new ClassicSender(Server, "a", 1_000_000, isMarked: false);
-        sender.Begin(Start);
-        Assert.Equal(SenderStep.Read, sender.Receive(Server, "a | 1 | 1000000000000"u8));
-        Assert.Equal(65_507, sender.Outstanding.Length);
+        var sender = new ClassicSender(Server, "a", 1_000_000, supportsFastMode: false);
+        sender.Begin(StartTime);
+        Assert.Equal(ClassicSenderAction.ReadFile, sender.Receive(Server, "a | 1 | 1000000000000"u8));
+        Assert.Equal(65_507, sender.PendingDatagram.Length);
     }
 
     [Theory]
-    [InlineData(true, "a | 1 | 01024", (int)SenderStep.PeerIsOrdo)]
-    [InlineData(true, "a | 1 | 1024", (int)SenderStep.Read)]
-    [InlineData(false, "a | 1 | 01024", (int)SenderStep.Read)]
-    public void Only_two_marks_lead_out_of_the_classic_protocol(bool isMarked, string ack, int step)
+    [InlineData(true, "a | 1 | 01024", (int)ClassicSenderAction.UpgradeToFastMode)]
+    [InlineData(true, "a | 1 | 1024", (int)ClassicSenderAction.ReadFile)]
+    [InlineData(false, "a | 1 | 01024", (int)ClassicSenderAction.ReadFile)]
+    public void Upgrades_to_fast_mode_only_if_both_sides_support_it(
+        bool supportsFastMode,
+        string ack,
+        int expectedAction
+    )
     {
-        var sender = new ClassicSender(Server, "a", 5000, isMarked);
-        sender.Begin(Start);
-        Assert.Equal(isMarked ? "s | 0 | a | 05000" : "s | 0 | a | 5000", Outstanding(sender));
-        Assert.Equal((SenderStep)step, sender.Receive(Server, Encoding.ASCII.GetBytes(ack)));
+        var sender = new ClassicSender(Server, "a", 5000, supportsFastMode);
+        sender.Begin(StartTime);
+        Assert.Equal(supportsFastMode ? "s | 0 | a | 05000" : "s | 0 | a | 5000", GetPendingMessage(sender));
+        Assert.Equal((ClassicSenderAction)expectedAction, sender.Receive(Server, Encoding.ASCII.GetBytes(ack)));
     }
 
-    private static ClassicSender Started(int size)
+    private static ClassicSender CreateStartedSender(int size)
     {
-        var sender = new ClassicSender(Server, "a", size, isMarked: false);
-        sender.Begin(Start);
+        var sender = new ClassicSender(Server, "a", size, supportsFastMode: false);
+        sender.Begin(StartTime);
         sender.Receive(Server, "a | 1 | 1024"u8);
-        sender.Filled(Start);
+        sender.OnPayloadFilled(StartTime);
         return sender;
     }
 
-    private static string Fill(ClassicSender sender)
+    private static string FillPayload(ClassicSender sender)
     {
-        for (var i = 0; i < sender.Room.Length; i++)
+        for (var i = 0; i < sender.PayloadBuffer.Length; i++)
         {
-            sender.Room[i] = (byte)('0' + sender.Acknowledged + i);
+            sender.PayloadBuffer[i] = (byte)('0' + sender.AckedBytes + i);
         }
 
-        Assert.Equal(SenderStep.Send, sender.Filled(Start));
-        return Outstanding(sender);
+        Assert.Equal(ClassicSenderAction.Send, sender.OnPayloadFilled(StartTime));
+        return GetPendingMessage(sender);
     }
 
-    private static string Outstanding(ClassicSender sender) => Encoding.ASCII.GetString(sender.Outstanding);
+    private static string GetPendingMessage(ClassicSender sender) => Encoding.ASCII.GetString(sender.PendingDatagram);
 }

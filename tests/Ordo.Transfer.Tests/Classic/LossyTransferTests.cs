@@ -10,76 +10,76 @@ namespace Ordo.Transfer.Tests.Classic;
 /// </summary>
 public sealed class LossyTransferTests
 {
-    private const int Header = 8;
+    private const int HeaderSize = 8;
 
     /// <summary>
-    /// Sizes around one datagram and around two, of which the header takes <see cref="Header"/> bytes.
+    /// Sizes around one datagram and around two, of which the header takes <see cref="HeaderSize"/> bytes.
     /// </summary>
     public static TheoryData<int> Sizes =>
         [
             0,
             1,
-            1024 - Header - 1,
-            1024 - Header,
-            1024 - Header + 1,
-            (2 * (1024 - Header)) - 1,
-            2 * (1024 - Header),
+            1024 - HeaderSize - 1,
+            1024 - HeaderSize,
+            1024 - HeaderSize + 1,
+            (2 * (1024 - HeaderSize)) - 1,
+            2 * (1024 - HeaderSize),
             5_000,
             100_000,
         ];
 
     [Theory]
     [MemberData(nameof(Sizes))]
-    public void Files_of_every_size_arrive_identical(int size)
+    public void Files_of_various_sizes_arrive_intact(int size)
     {
-        foreach (var seed in TestSeed.Range(20))
+        foreach (var seed in TestSeed.GetSeeds(20))
         {
-            AssertArrives(seed, Content(seed, size), ClassicReceiverOptions.DefaultBufferSize);
+            AssertArrivesIntact(seed, CreateContent(seed, size), ClassicReceiverOptions.DefaultBufferSize);
         }
     }
 
     [Fact]
-    public void Ten_megabytes_arrive_identical()
+    public void Ten_megabyte_file_arrives_intact()
     {
         var seed = (ulong)TestSeed.Get();
-        AssertArrives(seed, Content(seed, 10_000_000), ClassicReceiverOptions.DefaultBufferSize);
+        AssertArrivesIntact(seed, CreateContent(seed, 10_000_000), ClassicReceiverOptions.DefaultBufferSize);
     }
 
     [Fact]
-    public void A_file_full_of_delimiters_arrives_identical()
+    public void File_full_of_delimiters_arrives_intact()
     {
         var seed = (ulong)TestSeed.Get();
-        AssertArrives(seed, Encoding.ASCII.GetBytes(string.Concat(Enumerable.Repeat(" | ", 20_000))), 512);
+        AssertArrivesIntact(seed, Encoding.ASCII.GetBytes(string.Concat(Enumerable.Repeat(" | ", 20_000))), 512);
     }
 
     /// <summary>
     /// A file of few messages may come twice: when all of them are late, nothing tells their second transmission from a
     /// client that sends it again.
     /// </summary>
-    private static void AssertArrives(ulong seed, byte[] content, int bufferSize)
+    private static void AssertArrivesIntact(ulong seed, byte[] content, int bufferSize)
     {
-        var world = new LossyWorld(seed, content, bufferSize);
-        var end = world.Run();
-        Assert.True(end == SenderStep.Done, $"seed {seed}: {end}");
-        Assert.NotEmpty(world.Receiver.Files);
-        Assert.All(world.Receiver.Files, file =>
+        var simulation = new LossyTransferSimulation(seed, content, bufferSize);
+        var result = simulation.Run();
+        Assert.True(result == ClassicSenderAction.Done, $"seed {seed}: {result}");
+        Assert.NotEmpty(simulation.Receiver.StoredFiles);
+        Assert.All(simulation.Receiver.StoredFiles, file =>
             Assert.True(content.AsSpan().SequenceEqual(file.Bytes), $"seed {seed}")
         );
         Assert.True(
-            world.Receiver.Files.Count == 1 || content.Length <= 3 * bufferSize,
-            $"seed {seed}: {world.Receiver.Files.Count} files"
+            simulation.Receiver.StoredFiles.Count == 1 || content.Length <= 3 * bufferSize,
+            $"seed {seed}: {simulation.Receiver.StoredFiles.Count} files"
         );
-        world.Receiver.Pass(ClassicReceiver.SilenceLimit);
-        Assert.Equal((0, 0), (world.Receiver.Machine.Sessions, world.Receiver.Open));
+        simulation.Receiver.AdvanceTime(ClassicReceiver.IdleTimeout);
+        Assert.Equal((0, 0), (simulation.Receiver.Machine.SessionCount, simulation.Receiver.OpenFileCount));
     }
 
-    private static byte[] Content(ulong seed, int size)
+    private static byte[] CreateContent(ulong seed, int size)
     {
         var random = new SeededRandom(seed);
         var content = new byte[size];
         for (var i = 0; i < size; i++)
         {
-            content[i] = (byte)random.NextBits();
+            content[i] = (byte)random.NextUInt64();
         }
 
         return content;

@@ -6,15 +6,15 @@ namespace Ordo.Transfer.Tests.EndToEnd;
 [Tier(TestTier.Integration)]
 public sealed class GuideTests : IAsyncLifetime
 {
-    private const string Page = "systems/Ordo.Transfer/docs/GUIDE.md";
+    private const string GuidePath = "systems/Ordo.Transfer/docs/GUIDE.md";
 
     private readonly TemporaryFolder _folder = new();
     private readonly Dictionary<string, string> _ports = new[] { "7600", "7601", "7610" }.ToDictionary(
         port => port,
-        _ => $"{FreePorts.Udp()}",
+        _ => $"{FreePorts.AllocateUdp()}",
         StringComparer.Ordinal
     );
-    private readonly List<RunningProgram> _servers = [];
+    private readonly List<TestProcess> _servers = [];
 
     public ValueTask InitializeAsync()
     {
@@ -35,13 +35,13 @@ public sealed class GuideTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Every_command_of_the_guide_works()
+    public async Task Every_command_in_the_guide_works()
     {
-        var commands = Guide.Commands(Page);
+        var commands = MarkdownGuide.ReadShellCommands(GuidePath);
         Assert.Equal(3, commands.Count(command => command.IsServer));
         foreach (var (line, isServer) in commands)
         {
-            await (isServer ? StartAsync(line) : RunAsync(line));
+            await (isServer ? StartServerAsync(line) : RunCommandAsync(line));
         }
 
         string[] expected =
@@ -66,32 +66,34 @@ public sealed class GuideTests : IAsyncLifetime
         );
     }
 
-    private async Task StartAsync(string line)
+    private async Task StartServerAsync(string line)
     {
-        var server = RunningProgram.Shell(_folder.Path, $"exec {WithPorts(line)}");
+        var server = TestProcess.StartShell(_folder.Path, $"exec {SubstitutePorts(line)}");
         _servers.Add(server);
-        await server.ErrorAsync(error => _ports.Values.Any(port => error.Contains(port, StringComparison.Ordinal)));
+        await server.WaitForErrorLineAsync(error =>
+            _ports.Values.Any(port => error.Contains(port, StringComparison.Ordinal))
+        );
     }
 
-    private async Task RunAsync(string line)
+    private async Task RunCommandAsync(string line)
     {
-        await using var program = RunningProgram.Shell(_folder.Path, WithPorts(line));
-        var (code, output, errors) = await program.FinishedAsync();
-        Assert.True(code == 0, $"{line}: {string.Join('\n', errors)}");
+        await using var process = TestProcess.StartShell(_folder.Path, SubstitutePorts(line));
+        var (exitCode, output, errors) = await process.WaitForResultAsync();
+        Assert.True(exitCode == 0, $"{line}: {string.Join('\n', errors)}");
         if (line.EndsWith("notes.txt --classic", StringComparison.Ordinal))
         {
             // A busy machine adds timeouts and repeated lines to the output that the page shows.
             var lines = output.Where(text => !text.StartsWith("Timeout", StringComparison.Ordinal)).Distinct();
             var block = $"```text\n{string.Join('\n', lines.Select(text => text.TrimEnd()))}\n```";
-            Assert.Contains(block, File.ReadAllText(Repository.PathOf(Page)), StringComparison.Ordinal);
+            Assert.Contains(block, File.ReadAllText(Repository.GetFullPath(GuidePath)), StringComparison.Ordinal);
         }
     }
 
-    private string WithPorts(string line) =>
+    private string SubstitutePorts(string line) =>
         Regex.Replace(
             line,
             @"\b(7600|7601|7610)\b",
-            port => _ports[port.Value],
+            match => _ports[match.Value],
             RegexOptions.ExplicitCapture,
             TimeSpan.FromSeconds(1)
         );

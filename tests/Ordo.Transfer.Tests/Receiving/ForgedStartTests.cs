@@ -10,37 +10,38 @@ namespace Ordo.Transfer.Tests.Receiving;
 /// </summary>
 public sealed class ForgedStartTests : IDisposable
 {
-    private readonly TwoDirectories _files = new();
+    private readonly TransferDirectories _directories = new();
 
-    public void Dispose() => _files.Dispose();
+    public void Dispose() => _directories.Dispose();
 
     [Fact]
-    public async Task It_takes_no_room_from_others()
+    public async Task Start_message_reserves_no_disk_space()
     {
-        using var receiver = new RunningReceiver(_files.There);
-        var half = (new DriveInfo(_files.There).AvailableFreeSpace - InboxOptions.DefaultReserve) / 2;
+        using var receiver = new FastReceiverFixture(_directories.Destination);
+        var halfOfFreeSpace =
+            (new DriveInfo(_directories.Destination).AvailableFreeSpace - InboxOptions.DefaultMinFreeSpace) / 2;
         foreach (var name in new[] { "a", "b", "c", "d" })
         {
-            Assert.Equal("a | 1 | 1024", await AskAsync(receiver, $"s | 0 | {name} | {half}"));
+            Assert.Equal("a | 1 | 1024", await ExchangeAsync(receiver, $"s | 0 | {name} | {halfOfFreeSpace}"));
         }
     }
 
     [Fact]
-    public async Task It_empties_no_file_that_is_there()
+    public async Task Start_message_does_not_truncate_an_existing_file()
     {
-        File.WriteAllText($"{_files.There}/thesis.pdf", "years of work");
-        using var receiver = new RunningReceiver(
-            _files.There,
-            inbox: new InboxOptions(_files.There) { Overwrite = true }
+        File.WriteAllText($"{_directories.Destination}/thesis.pdf", "years of work");
+        using var receiver = new FastReceiverFixture(
+            _directories.Destination,
+            inboxOptions: new InboxOptions(_directories.Destination) { Overwrite = true }
         );
-        Assert.Equal("a | 1 | 1024", await AskAsync(receiver, "s | 0 | thesis.pdf | 0"));
-        Assert.Equal("years of work", File.ReadAllText($"{_files.There}/thesis.pdf"));
+        Assert.Equal("a | 1 | 1024", await ExchangeAsync(receiver, "s | 0 | thesis.pdf | 0"));
+        Assert.Equal("years of work", File.ReadAllText($"{_directories.Destination}/thesis.pdf"));
     }
 
-    private static async Task<string> AskAsync(RunningReceiver receiver, string message)
+    private static async Task<string> ExchangeAsync(FastReceiverFixture receiver, string message)
     {
         using var client = new UdpClient();
-        client.Connect(receiver.Local);
+        client.Connect(receiver.LocalEndPoint);
         await client.SendAsync(Encoding.ASCII.GetBytes(message), TestContext.Current.CancellationToken);
         return Encoding.ASCII.GetString((await client.ReceiveAsync(TestContext.Current.CancellationToken)).Buffer);
     }

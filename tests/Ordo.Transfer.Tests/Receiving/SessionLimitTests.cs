@@ -14,32 +14,41 @@ namespace Ordo.Transfer.Tests.Receiving;
 /// </summary>
 public sealed class SessionLimitTests : IDisposable
 {
-    private readonly TwoDirectories _files = new();
+    private readonly TransferDirectories _directories = new();
 
-    public void Dispose() => _files.Dispose();
+    public void Dispose() => _directories.Dispose();
 
     [Fact]
-    public async Task A_transfer_of_the_fast_mode_leaves_no_room_for_a_classic_one()
+    public async Task Fast_session_counts_toward_the_classic_session_limit()
     {
-        using var receiver = new RunningReceiver(_files.There, options: new FastReceiverOptions { MaxSessions = 1 });
-        using var slow = new RelayThread(
-            new RelayOptions(new IPEndPoint(IPAddress.Loopback, 0), receiver.Local) { Rate = 1_000_000 }
+        using var receiver = new FastReceiverFixture(
+            _directories.Destination,
+            options: new FastReceiverOptions { MaxSessions = 1 }
         );
-        using var sending = new Fast.Sending(slow.Local, [new SendItem(_files.Write("a", 20_000_000), "a")]);
-        var sent = sending.RunAsync();
-        await sending.IsUnderWay;
-        using var classic = new UdpClient();
-        classic.Connect(receiver.Local);
-        await SendAsync(classic, "s | 0 | b | 5");
-        await SendAsync(classic, "s | 0 | b | 05");
+        using var throttledRelay = new RelayThread(
+            new RelayOptions(new IPEndPoint(IPAddress.Loopback, 0), receiver.LocalEndPoint)
+            {
+                BytesPerSecond = 1_000_000,
+            }
+        );
+        using var sender = new Fast.FastSenderHarness(
+            throttledRelay.LocalEndPoint,
+            [new SendItem(_directories.CreateRandomFile("a", 20_000_000), "a")]
+        );
+        var sendTask = sender.RunAsync();
+        await sender.ProgressThresholdReached;
+        using var classicClient = new UdpClient();
+        classicClient.Connect(receiver.LocalEndPoint);
+        await SendAsync(classicClient, "s | 0 | b | 5");
+        await SendAsync(classicClient, "s | 0 | b | 05");
 
         // The first is not answered; the second is of a sender who hears more where he goes on.
         Assert.Equal(
             "a | 1 | 01024",
-            Encoding.ASCII.GetString((await classic.ReceiveAsync(TestContext.Current.CancellationToken)).Buffer)
+            Encoding.ASCII.GetString((await classicClient.ReceiveAsync(TestContext.Current.CancellationToken)).Buffer)
         );
-        sending.Stop();
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => sent);
+        sender.Stop();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => sendTask);
     }
 
     private static ValueTask<int> SendAsync(UdpClient client, string message) =>

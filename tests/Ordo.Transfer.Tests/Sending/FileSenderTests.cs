@@ -14,132 +14,155 @@ namespace Ordo.Transfer.Tests.Sending;
 /// </summary>
 public sealed class FileSenderTests : IDisposable
 {
-    private readonly TwoDirectories _files = new();
+    private readonly TransferDirectories _directories = new();
     private readonly StringWriter _output = new();
 
     public void Dispose()
     {
-        _files.Dispose();
+        _directories.Dispose();
         _output.Dispose();
     }
 
     [Fact]
-    public void A_first_file_that_cannot_be_read_does_not_keep_the_fast_mode_from_the_others()
+    public void Unreadable_first_file_does_not_prevent_fast_mode()
     {
-        using var receiver = new RunningReceiver(_files.There);
+        using var receiver = new FastReceiverFixture(_directories.Destination);
         Assert.Contains(
             "'missing'",
-            FailureOf(receiver.Local, isClassic: false, Missing, Item("a"), Item("b")),
+            GetFailureMessage(receiver.LocalEndPoint, isClassic: false, MissingItem, CreateItem("a"), CreateItem("b")),
             StringComparison.Ordinal
         );
-        Assert.Equal([Stored("a"), Stored("b")], Lines());
-        _files.AssertSame("b", "b");
+        Assert.Equal([FormatStoredLine("a"), FormatStoredLine("b")], GetOutputLines());
+        _directories.AssertSameContent("b", "b");
     }
 
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void A_classic_receiver_gets_what_can_be_read(bool isClassic)
+    public void Classic_receiver_gets_all_readable_files(bool isClassic)
     {
-        using var receiver = new RunningClassic(new InboxOptions(_files.There));
+        using var receiver = new ClassicReceiverFixture(new InboxOptions(_directories.Destination));
         Assert.Equal(
             "there is no file 'missing'.",
-            FailureOf(receiver.Local, isClassic, Missing, Item("a"), Missing with { Name = "too" }, Item("b"))
+            GetFailureMessage(
+                receiver.LocalEndPoint,
+                isClassic,
+                MissingItem,
+                CreateItem("a"),
+                MissingItem with
+                {
+                    Name = "too",
+                },
+                CreateItem("b")
+            )
         );
-        _files.AssertSame("a", "a");
-        _files.AssertSame("b", "b");
+        _directories.AssertSameContent("a", "a");
+        _directories.AssertSameContent("b", "b");
     }
 
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void A_sender_that_is_stopped_says_how_many_files_are_stored(bool isClassic)
+    public void Canceled_sender_reports_how_many_files_were_stored(bool isClassic)
     {
-        using var receiver = new RunningReceiver(_files.There);
+        using var receiver = new FastReceiverFixture(_directories.Destination);
         using var stop = new CancellationTokenSource();
-        using var lines = new Stopping(isClassic ? "File transmitted successfuly" : "", stop);
-        var large = new SendItem(_files.Write("large", 5_000_000), "large");
+        using var output = new CancelOnLineWriter(isClassic ? "File transmitted successfuly" : "", stop);
+        var large = new SendItem(_directories.CreateRandomFile("large", 5_000_000), "large");
         var failure = Assert.Throws<CommandException>(() =>
-            Run(receiver.Local, isClassic, lines, stop.Token, Item("a"), large)
+            Run(receiver.LocalEndPoint, isClassic, output, stop.Token, CreateItem("a"), large)
         );
         Assert.Equal(
             $"stopped; {(isClassic ? 1 : 0)} of 2 files are stored, send the same again to go on.",
             failure.Message
         );
-        Assert.Equal(CommandException.Failed, failure.ExitCode);
+        Assert.Equal(CommandException.FailureExitCode, failure.ExitCode);
     }
 
     [Fact]
-    public void When_nothing_can_be_read_nothing_is_sent()
+    public void Sends_nothing_if_no_file_is_readable()
     {
-        using var receiver = new RunningReceiver(_files.There);
-        Assert.Equal("there is no file 'missing'.", FailureOf(receiver.Local, isClassic: false, Missing));
-        Assert.Empty(Lines());
+        using var receiver = new FastReceiverFixture(_directories.Destination);
+        Assert.Equal(
+            "there is no file 'missing'.",
+            GetFailureMessage(receiver.LocalEndPoint, isClassic: false, MissingItem)
+        );
+        Assert.Empty(GetOutputLines());
     }
 
     [Fact]
-    public void Two_files_of_one_classic_name_are_said_before_anything_is_sent()
+    public void Rejects_duplicate_classic_names_before_sending()
     {
-        using var receiver = new RunningClassic(new InboxOptions(_files.There));
+        using var receiver = new ClassicReceiverFixture(new InboxOptions(_directories.Destination));
         Assert.Contains(
             "2 of the files are called 'same'",
-            FailureOf(receiver.Local, isClassic: true, Item("other"), Item("x/same"), Item("y/same")),
+            GetFailureMessage(
+                receiver.LocalEndPoint,
+                isClassic: true,
+                CreateItem("other"),
+                CreateItem("x/same"),
+                CreateItem("y/same")
+            ),
             StringComparison.Ordinal
         );
-        Assert.Empty(Directory.GetFileSystemEntries(_files.There));
+        Assert.Empty(Directory.GetFileSystemEntries(_directories.Destination));
     }
 
     [Fact]
-    public void A_receiver_that_never_answers_is_asked_for_one_file_only()
+    public void Stops_after_the_first_file_if_the_receiver_never_responds()
     {
         Assert.Contains(
-            $"'{Item("a").Path}' is not sent",
-            FailureOf(new IPEndPoint(IPAddress.Loopback, 9), isClassic: true, Item("a"), Item("b")),
+            $"'{CreateItem("a").Path}' is not sent",
+            GetFailureMessage(new IPEndPoint(IPAddress.Loopback, 9), isClassic: true, CreateItem("a"), CreateItem("b")),
             StringComparison.Ordinal
         );
     }
 
     [Fact]
-    public void A_file_that_a_classic_receiver_refuses_does_not_keep_the_next_from_being_sent()
+    public void Continues_after_a_classic_receiver_rejects_a_file()
     {
-        using var receiver = new RunningClassic(new InboxOptions(_files.There) { MaxSize = 1_000 });
-        var large = new SendItem(_files.Write("large", 1_001), "large");
+        using var receiver = new ClassicReceiverFixture(
+            new InboxOptions(_directories.Destination) { MaxFileSize = 1_000 }
+        );
+        var large = new SendItem(_directories.CreateRandomFile("large", 1_001), "large");
         Assert.Contains(
             "'" + large.Path + "' is not sent",
-            FailureOf(receiver.Local, isClassic: true, Item("a"), large, Item("b")),
+            GetFailureMessage(receiver.LocalEndPoint, isClassic: true, CreateItem("a"), large, CreateItem("b")),
             StringComparison.Ordinal
         );
-        _files.AssertSame("b", "b");
+        _directories.AssertSameContent("b", "b");
     }
 
     [Fact]
-    public void A_name_too_long_for_the_classic_start_is_the_whole_path_in_the_fast_mode_and_said_without()
+    public void Overlong_classic_name_works_in_fast_mode_and_fails_in_classic_mode()
     {
-        var part = new string('n', 200);
-        var item = Item("a") with { Name = $"{part}/{part}/{part}" };
-        using var receiver = new RunningReceiver(_files.There);
-        Run(receiver.Local, isClassic: false, item);
-        _files.AssertSame("a", item.Name);
+        var component = new string('n', 200);
+        var item = CreateItem("a") with { Name = $"{component}/{component}/{component}" };
+        using var receiver = new FastReceiverFixture(_directories.Destination);
+        Run(receiver.LocalEndPoint, isClassic: false, item);
+        _directories.AssertSameContent("a", item.Name);
         Assert.Contains(
             "too long a name for the classic protocol",
-            FailureOf(receiver.Local, isClassic: true, item),
+            GetFailureMessage(receiver.LocalEndPoint, isClassic: true, item),
             StringComparison.Ordinal
         );
     }
 
-    private static SendItem Missing { get; } = new("missing", "missing");
+    private static SendItem MissingItem { get; } = new("missing", "missing");
 
-    private SendItem Item(string path)
+    private SendItem CreateItem(string path)
     {
         var name = path[(path.IndexOf('/', StringComparison.Ordinal) + 1)..];
-        return new SendItem(_files.Write(path, 500), name);
+        return new SendItem(_directories.CreateRandomFile(path, 500), name);
     }
 
-    private string Stored(string name) => $"'{System.IO.Path.Combine(_files.Here, name)}' is stored as '{name}'.";
+    private string FormatStoredLine(string name) =>
+        $"'{System.IO.Path.Combine(_directories.Source, name)}' is stored as '{name}'.";
 
-    private string[] Lines() => _output.ToString().Split(Environment.NewLine, StringSplitOptions.RemoveEmptyEntries);
+    private string[] GetOutputLines() =>
+        _output.ToString().Split(Environment.NewLine, StringSplitOptions.RemoveEmptyEntries);
 
-    private string FailureOf(IPEndPoint to, bool isClassic, params SendItem[] items) =>
+    private string GetFailureMessage(IPEndPoint to, bool isClassic, params SendItem[] items) =>
         Assert.ThrowsAny<CommandException>(() => Run(to, isClassic, items)).Message;
 
     private void Run(IPEndPoint to, bool isClassic, params SendItem[] items) =>
@@ -154,7 +177,7 @@ public sealed class FileSenderTests : IDisposable
     )
     {
         using var port = UdpPort.Open(new IPEndPoint(IPAddress.Loopback, 0));
-        using var console = new SenderConsole(isClassicShown: output is Stopping, output);
+        using var console = new SenderConsole(showClassicOutput: output is CancelOnLineWriter, output);
         var sender = new FileSender(
             port,
             to.ToPeer(),
@@ -166,11 +189,11 @@ public sealed class FileSenderTests : IDisposable
     }
 
     /// <summary>Stops the sender that prints a line.</summary>
-    private sealed class Stopping(string at, CancellationTokenSource stop) : StringWriter
+    private sealed class CancelOnLineWriter(string linePrefix, CancellationTokenSource stop) : StringWriter
     {
         public override void WriteLine(string? value)
         {
-            if (value!.StartsWith(at, StringComparison.Ordinal))
+            if (value!.StartsWith(linePrefix, StringComparison.Ordinal))
             {
                 stop.Cancel();
             }

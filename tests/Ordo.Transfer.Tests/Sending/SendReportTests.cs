@@ -13,7 +13,7 @@ public sealed class SendReportTests : IDisposable
     private readonly SenderConsole _console;
     private readonly SendResults _results = new(Items);
 
-    public SendReportTests() => _console = new SenderConsole(isClassicShown: false, _output);
+    public SendReportTests() => _console = new SenderConsole(showClassicOutput: false, _output);
 
     public void Dispose()
     {
@@ -22,45 +22,46 @@ public sealed class SendReportTests : IDisposable
     }
 
     [Fact]
-    public void What_is_stored_when_a_session_breaks_off_is_told_and_the_rest_is_not()
+    public void Reports_only_stored_files_when_a_session_is_interrupted()
     {
-        _results.Take(new Reply(ReplyKind.Stored, 0));
-        _results.Take(new Reply(ReplyKind.Stored, 2, Text: ".1"));
-        var report = Tell(json: false);
-        Assert.Equal(["'here/a' is stored as 'a'.", "'here/c' is stored as 'c.1'."], Lines());
-        report.End();
+        _results.HandleReply(new FileReply(FileReplyKind.Stored, 0));
+        _results.HandleReply(new FileReply(FileReplyKind.Stored, 2, Text: ".1"));
+        var report = ReportResults(json: false);
+        Assert.Equal(["'here/a' is stored as 'a'.", "'here/c' is stored as 'c.1'."], GetOutputLines());
+        report.Complete();
     }
 
     [Fact]
-    public void The_size_is_the_one_that_was_offered_also_of_a_file_that_is_gone_by_then()
+    public void Reports_the_offered_size_even_if_the_file_no_longer_exists()
     {
         _results.SetSize(1, 42);
-        _results.Take(new Reply(ReplyKind.Stored, 1));
-        Tell(json: true);
+        _results.HandleReply(new FileReply(FileReplyKind.Stored, 1));
+        ReportResults(json: true);
         Assert.StartsWith(
             "{\"file\":\"here/b\",\"name\":\"b\",\"size\":42,",
-            Assert.Single(Lines()),
+            Assert.Single(GetOutputLines()),
             StringComparison.Ordinal
         );
     }
 
     [Fact]
-    public void The_last_problem_ends_the_verb()
+    public void Complete_throws_the_last_error()
     {
-        _results.Take(new Reply(ReplyKind.Refused, 0, Text: "too large"));
-        _results.Take(new Reply(ReplyKind.Stored, 1));
-        _results.Take(new Reply(ReplyKind.Bye, 0));
-        var report = Tell(json: false);
-        Assert.Equal("'here/b' is stored as 'b'.", Assert.Single(Lines()));
-        Assert.Contains("'here/c'", Assert.Throws<CommandException>(report.End).Message, StringComparison.Ordinal);
+        _results.HandleReply(new FileReply(FileReplyKind.Rejected, 0, Text: "too large"));
+        _results.HandleReply(new FileReply(FileReplyKind.Stored, 1));
+        _results.HandleReply(new FileReply(FileReplyKind.SessionEnded, 0));
+        var report = ReportResults(json: false);
+        Assert.Equal("'here/b' is stored as 'b'.", Assert.Single(GetOutputLines()));
+        Assert.Contains("'here/c'", Assert.Throws<CommandException>(report.Complete).Message, StringComparison.Ordinal);
     }
 
-    private SendReport Tell(bool json)
+    private SendReport ReportResults(bool json)
     {
         var report = new SendReport(_console, json);
-        report.FastSettled(Items, _results, LoopClock.Now);
+        report.ReportFastResults(Items, _results, MonotonicClock.Now);
         return report;
     }
 
-    private string[] Lines() => _output.ToString().Split(Environment.NewLine, StringSplitOptions.RemoveEmptyEntries);
+    private string[] GetOutputLines() =>
+        _output.ToString().Split(Environment.NewLine, StringSplitOptions.RemoveEmptyEntries);
 }

@@ -6,18 +6,18 @@ namespace Ordo.Transfer.Tests.Sending;
 public sealed class SourceFileTests
 {
     [Fact]
-    public void A_file_whose_size_the_system_does_not_tell_is_not_taken_for_an_empty_one()
+    public void Rejects_a_file_of_unknown_size()
     {
-        const string Untold = "/proc/cpuinfo";
-        Assert.SkipUnless(File.Exists(Untold), "needs /proc");
+        const string UnknownSizePath = "/proc/cpuinfo";
+        Assert.SkipUnless(File.Exists(UnknownSizePath), "needs /proc");
         Assert.Equal(
-            $"the system does not tell the size of '{Untold}': copy it, and send the copy.",
-            Assert.Throws<SourceFileException>(() => SourceFile.Open(Untold)).Message
+            $"the system does not tell the size of '{UnknownSizePath}': copy it, and send the copy.",
+            Assert.Throws<SourceFileException>(() => SourceFile.Open(UnknownSizePath)).Message
         );
     }
 
     [Fact]
-    public void An_empty_file_is_one()
+    public void Opens_an_empty_file_and_detects_a_later_change()
     {
         using var directory = new TemporaryFolder();
         File.WriteAllText(directory["empty"], "");

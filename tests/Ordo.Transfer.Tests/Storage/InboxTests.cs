@@ -10,35 +10,35 @@ public sealed class InboxTests : IDisposable
     public void Dispose() => _directory.Dispose();
 
     [Fact]
-    public void A_missing_directory_is_created_with_those_above_it()
+    public void Creates_a_missing_directory_and_its_parents()
     {
         Inbox.Open(new InboxOptions(_directory["a/b"]));
         Assert.True(Directory.Exists(_directory["a/b"]));
     }
 
     [Fact]
-    public void A_directory_that_cannot_be_says_so()
+    public void Throws_if_the_directory_cannot_be_created()
     {
         File.WriteAllText(_directory["a"], "");
         Assert.ThrowsAny<IOException>(() => Inbox.Open(new InboxOptions(_directory["a/b"])));
     }
 
     [Fact]
-    public void A_file_grows_hidden_and_appears_whole()
+    public void File_stays_hidden_until_it_is_published()
     {
-        var inbox = Open();
-        using var partial = inbox.OpenPartial("a.txt", "0123");
+        var inbox = OpenInbox();
+        using var partial = inbox.CreatePartial("a.txt", "0123");
         partial.Write(0, "abc"u8);
-        Assert.Equal([".a.txt.0123.ordo-part"], _directory.Names);
+        Assert.Equal([".a.txt.0123.ordo-part"], _directory.EntryNames);
         Assert.Equal("a.txt", inbox.Publish(partial, "a.txt"));
-        Assert.Equal(["a.txt"], _directory.Names);
+        Assert.Equal(["a.txt"], _directory.EntryNames);
         Assert.Equal("abc", File.ReadAllText(_directory["a.txt"]));
     }
 
     [Fact]
-    public void A_taken_name_stays_with_its_file_and_the_next_free_number_is_taken()
+    public void Appends_the_next_free_number_if_the_name_exists()
     {
-        var inbox = Open();
+        var inbox = OpenInbox();
         File.WriteAllText(_directory["a"], "old");
         Directory.CreateDirectory(_directory["a.1"]);
         File.CreateSymbolicLink(_directory["a.2"], "nowhere");
@@ -48,9 +48,9 @@ public sealed class InboxTests : IDisposable
     }
 
     [Fact]
-    public void A_file_takes_the_place_of_another_where_asked_but_never_that_of_a_directory()
+    public void Overwrite_replaces_a_file_but_never_a_directory()
     {
-        var inbox = Open(new InboxOptions(_directory.Path) { Overwrite = true, Fsync = true });
+        var inbox = OpenInbox(new InboxOptions(_directory.Path) { Overwrite = true, Fsync = true });
         File.WriteAllText(_directory["a"], "old");
         Directory.CreateDirectory(_directory["b"]);
         Assert.Equal("a", Publish(inbox, "a"));
@@ -59,48 +59,48 @@ public sealed class InboxTests : IDisposable
     }
 
     [Fact]
-    public void A_link_is_never_followed_out()
+    public void Never_follows_a_symlink_out_of_the_inbox()
     {
         using var outside = new TemporaryFolder();
         File.WriteAllText(outside["secret"], "secret");
         File.CreateSymbolicLink(_directory["a"], outside["secret"]);
         Directory.CreateSymbolicLink(_directory["folder"], outside.Path);
-        Assert.Equal("a.1", Publish(Open(), "a"));
-        var overwriting = Open(new InboxOptions(_directory.Path) { Overwrite = true });
-        Assert.Equal("a", Publish(overwriting, "a"));
-        Assert.Throws<IOException>(() => Publish(overwriting, "folder", "b"));
+        Assert.Equal("a.1", Publish(OpenInbox(), "a"));
+        var overwritingInbox = OpenInbox(new InboxOptions(_directory.Path) { Overwrite = true });
+        Assert.Equal("a", Publish(overwritingInbox, "a"));
+        Assert.Throws<IOException>(() => Publish(overwritingInbox, "folder", "b"));
         Assert.Equal("secret", File.ReadAllText(outside["secret"]));
-        Assert.Equal(["secret"], outside.Names);
+        Assert.Equal(["secret"], outside.EntryNames);
     }
 
     [Fact]
-    public void Folders_are_created()
+    public void Creates_subfolders()
     {
-        Assert.Equal(Path.Combine("x", "y", "a"), Publish(Open(), "x", "y", "a"));
+        Assert.Equal(Path.Combine("x", "y", "a"), Publish(OpenInbox(), "x", "y", "a"));
         Assert.Equal("new", File.ReadAllText(_directory["x/y/a"]));
     }
 
     [Fact]
-    public void Uploads_of_one_name_at_a_time_all_get_names_of_their_own()
+    public void Concurrent_uploads_of_one_name_get_distinct_names()
     {
-        var inbox = Open();
+        var inbox = OpenInbox();
         var names = new System.Collections.Concurrent.ConcurrentBag<string>();
         Parallel.For(0, 40, new ParallelOptions { MaxDegreeOfParallelism = 8 }, _ => names.Add(Publish(inbox, "a")));
         Assert.Equal(40, names.Distinct(StringComparer.Ordinal).Count());
-        Assert.Equal(names.Order(StringComparer.Ordinal), _directory.Names);
+        Assert.Equal(names.Order(StringComparer.Ordinal), _directory.EntryNames);
     }
 
     [Fact]
-    public void The_longest_name_has_room_for_all_that_is_added_to_it()
+    public void Longest_name_still_fits_with_its_suffixes()
     {
-        var inbox = Open();
+        var inbox = OpenInbox();
         var name = new string('ж', 125);
         Assert.Equal(name, Publish(inbox, name));
         Assert.Equal($"{name}.1", Publish(inbox, name));
     }
 
     [Fact]
-    public void What_a_crash_left_is_removed_once_it_is_old()
+    public void Open_removes_only_stale_partial_files()
     {
         File.WriteAllText(_directory[".old.01.ordo-part"], "");
         File.WriteAllText(_directory[".new.02.ordo-part"], "");
@@ -109,142 +109,143 @@ public sealed class InboxTests : IDisposable
         {
             File.SetLastWriteTimeUtc(
                 _directory[name],
-                DateTime.UtcNow - InboxOptions.LeftoverAge - TimeSpan.FromMinutes(1)
+                DateTime.UtcNow - InboxOptions.StalePartialFileAge - TimeSpan.FromMinutes(1)
             );
         }
 
-        Open();
-        Assert.Equal([".hidden", ".new.02.ordo-part"], _directory.Names);
+        OpenInbox();
+        Assert.Equal([".hidden", ".new.02.ordo-part"], _directory.EntryNames);
     }
 
     [Fact]
-    public void A_partial_file_is_gone_on_with_when_asked()
+    public void Existing_partial_file_can_be_resumed_but_not_recreated()
     {
-        var inbox = Open();
-        using (var partial = inbox.OpenPartial("a", "77"))
+        var inbox = OpenInbox();
+        using (var partial = inbox.CreatePartial("a", "77"))
         {
             partial.Write(0, "abc"u8);
         }
 
-        Assert.Throws<IOException>(() => inbox.OpenPartial("a", "77"));
+        Assert.Throws<IOException>(() => inbox.CreatePartial("a", "77"));
         using var resumed = inbox.TryResumePartial("a", "77");
         Assert.Equal(3, resumed!.Length);
     }
 
     [Fact]
-    public void A_partial_file_that_another_receiver_over_the_same_directory_has_is_left_to_it()
+    public void Cannot_resume_a_partial_file_locked_by_another_receiver()
     {
-        using (var partial = Open().TryResumePartial("a", "77"))
+        using (var partial = OpenInbox().TryResumePartial("a", "77"))
         {
             Assert.NotNull(partial);
-            Assert.Null(Open().TryResumePartial("a", "77"));
+            Assert.Null(OpenInbox().TryResumePartial("a", "77"));
         }
 
-        using var free = Open().TryResumePartial("a", "77");
-        Assert.NotNull(free);
+        using var reopened = OpenInbox().TryResumePartial("a", "77");
+        Assert.NotNull(reopened);
     }
 
     [Fact]
-    public void A_partial_file_that_was_finished_meanwhile_is_told_from_what_has_its_name_now()
+    public void IsSameFile_detects_a_renamed_or_replaced_file()
     {
         Assert.SkipUnless(OperatingSystem.IsLinux(), "needs statx");
         File.WriteAllText(_directory["a"], "");
         using var handle = File.OpenHandle(_directory["a"], FileMode.Open, FileAccess.ReadWrite);
-        Assert.True(FileStatus.IsAt(_directory["a"], handle));
+        Assert.True(FileStatus.IsSameFile(_directory["a"], handle));
         File.Move(_directory["a"], _directory["b"]);
-        Assert.False(FileStatus.IsAt(_directory["a"], handle));
+        Assert.False(FileStatus.IsSameFile(_directory["a"], handle));
         File.WriteAllText(_directory["a"], "");
-        Assert.False(FileStatus.IsAt(_directory["a"], handle));
-        Assert.True(FileStatus.IsAt(_directory["b"], handle));
+        Assert.False(FileStatus.IsSameFile(_directory["a"], handle));
+        Assert.True(FileStatus.IsSameFile(_directory["b"], handle));
     }
 
     [Fact]
     [Tier(TestTier.Integration)]
-    public void A_place_that_no_file_reaches_is_an_error_of_the_disk()
+    public void Offset_beyond_the_file_system_limit_throws_IOException()
     {
-        const long Beyond = 1L << 60;
-        using var partial = Open().OpenPartial("a", "77");
+        const long OversizedOffset = 1L << 60;
+        using var partial = OpenInbox().CreatePartial("a", "77");
         Prerequisite.Require(
-            Record.Exception(() => RandomAccess.Write(partial.Handle, "x"u8, Beyond)) is ArgumentOutOfRangeException,
+            Record.Exception(() => RandomAccess.Write(partial.Handle, "x"u8, OversizedOffset))
+                is ArgumentOutOfRangeException,
             "a file system whose files are limited to less than an exabyte"
         );
-        Assert.Throws<IOException>(() => partial.Write(Beyond, "x"u8));
-        Assert.Throws<IOException>(() => partial.SetLength(Beyond));
+        Assert.Throws<IOException>(() => partial.Write(OversizedOffset, "x"u8));
+        Assert.Throws<IOException>(() => partial.SetLength(OversizedOffset));
     }
 
     [Fact]
     [Tier(TestTier.Integration)]
-    public void A_name_on_another_file_system_is_refused_and_nothing_is_copied()
+    public void Rename_across_file_systems_fails_without_copying()
     {
-        const string Other = "/dev/shm";
-        Prerequisite.Require(Directory.Exists(Other), "a second file system at /dev/shm");
+        const string OtherFileSystemPath = "/dev/shm";
+        Prerequisite.Require(Directory.Exists(OtherFileSystemPath), "a second file system at /dev/shm");
         File.WriteAllText(_directory["a"], "abc");
-        var to = Path.Combine(Other, $"ordo-transfer-{Guid.NewGuid():N}");
+        var destination = Path.Combine(OtherFileSystemPath, $"ordo-transfer-{Guid.NewGuid():N}");
         Assert.Contains(
             "another file system",
-            Assert.Throws<IOException>(() => FileMoves.TryMove(_directory["a"], to)).Message,
+            Assert.Throws<IOException>(() => AtomicRename.TryMove(_directory["a"], destination)).Message,
             StringComparison.Ordinal
         );
         Assert.Contains(
             "another file system",
-            Assert.Throws<IOException>(() => FileMoves.Replace(_directory["a"], to)).Message,
+            Assert.Throws<IOException>(() => AtomicRename.Replace(_directory["a"], destination)).Message,
             StringComparison.Ordinal
         );
-        Assert.False(File.Exists(to));
+        Assert.False(File.Exists(destination));
         Assert.Equal("abc", File.ReadAllText(_directory["a"]));
     }
 
     [Fact]
-    public void The_names_of_all_folders_come_to_the_disk_before_a_file_counts_as_stored()
+    public void Publish_flushes_every_parent_folder_when_fsync_is_on()
     {
         var flushed = new List<string>();
-        var inbox = Open(new InboxOptions(_directory.Path) { Fsync = true, FlushFolder = flushed.Add });
+        var inbox = OpenInbox(new InboxOptions(_directory.Path) { Fsync = true, FlushFolder = flushed.Add });
         Publish(inbox, "x", "y", "a");
         Assert.Equal([_directory.Path, _directory["x"], _directory["x/y"]], flushed);
     }
 
     [Fact]
-    public void Sizes_and_the_free_disk_are_limits()
+    public void Reservation_respects_the_max_file_size_and_free_space()
     {
-        var inbox = Open(new InboxOptions(_directory.Path) { MaxSize = 100 });
+        var inbox = OpenInbox(new InboxOptions(_directory.Path) { MaxFileSize = 100 });
         Assert.True(inbox.TryReserve(100, out _));
-        Assert.False(inbox.TryReserve(101, out var tooLarge));
-        Assert.Equal("it has 101 bytes, allowed are 100", tooLarge);
+        Assert.False(inbox.TryReserve(101, out var sizeError));
+        Assert.Equal("it has 101 bytes, allowed are 100", sizeError);
 
-        var free = new DriveInfo(_directory.Path).AvailableFreeSpace;
-        var tight = Open(new InboxOptions(_directory.Path) { Reserve = 0 });
-        Assert.True(tight.TryReserve(free / 2, out var problem), problem);
-        Assert.False(tight.TryReserve(free, out problem));
-        Assert.Contains("the disk has no room", problem, StringComparison.Ordinal);
-        tight.Release(free / 2);
-        Assert.True(tight.TryReserve(free / 2, out problem), problem);
+        var freeSpace = new DriveInfo(_directory.Path).AvailableFreeSpace;
+        var noMarginInbox = OpenInbox(new InboxOptions(_directory.Path) { MinFreeSpace = 0 });
+        Assert.True(noMarginInbox.TryReserve(freeSpace / 2, out var error), error);
+        Assert.False(noMarginInbox.TryReserve(freeSpace, out error));
+        Assert.Contains("the disk has no room", error, StringComparison.Ordinal);
+        noMarginInbox.Release(freeSpace / 2);
+        Assert.True(noMarginInbox.TryReserve(freeSpace / 2, out error), error);
     }
 
-    private Inbox Open(InboxOptions? options = null) => Inbox.Open(options ?? new InboxOptions(_directory.Path));
+    private Inbox OpenInbox(InboxOptions? options = null) => Inbox.Open(options ?? new InboxOptions(_directory.Path));
 
     private static string Publish(Inbox inbox, params string[] components)
     {
-        using var partial = inbox.OpenPartial(components[^1], Guid.NewGuid().ToString("N"));
+        using var partial = inbox.CreatePartial(components[^1], Guid.NewGuid().ToString("N"));
         partial.Write(0, "new"u8);
         return inbox.Publish(partial, components);
     }
 
     [Fact]
-    public void Room_that_is_set_aside_never_counts_twice_and_what_is_there_needs_none()
+    public void Reservation_does_not_overflow_and_excludes_existing_bytes()
     {
-        var inbox = Open();
+        var inbox = OpenInbox();
         Assert.True(inbox.TryReserve(1, out _));
         Assert.False(inbox.TryReserve(long.MaxValue, out _));
-        Assert.True(inbox.Room.TryReserve(long.MaxValue, there: long.MaxValue - 1, out _, out _));
+        Assert.True(inbox.DiskSpace.TryReserve(long.MaxValue, existingBytes: long.MaxValue - 1, out _, out _));
     }
 
     [Fact]
-    public void A_directory_that_vanished_is_a_reason_to_refuse_and_no_error()
+    public void Reservation_fails_without_throwing_if_the_directory_is_deleted()
     {
         var inbox = Inbox.Open(new InboxOptions(_directory["gone"]));
         Directory.Delete(_directory["gone"]);
-        Assert.False(inbox.Room.TryReserve(1, there: 0, out var problem, out var told));
-        Assert.NotEmpty(problem);
-        Assert.Equal("its directory is not there", told);
+        Assert.False(inbox.DiskSpace.TryReserve(1, existingBytes: 0, out var error, out var senderMessage));
+        Assert.NotEmpty(error);
+        Assert.Equal("its directory is not there", senderMessage);
     }
 }

@@ -12,15 +12,15 @@ public sealed class PrimalityTests
     /// The first twelve primes as bases are proven up to 3.18 · 10²³ (Sorenson and Webster 2015): another proven set
     /// beside the one in use.
     /// </summary>
-    private static readonly ulong[] OtherBases = [2, 3, 5, 7, 11, 13, 17, 19, 23, 29, 31, 37];
+    private static readonly ulong[] ReferenceBases = [2, 3, 5, 7, 11, 13, 17, 19, 23, 29, 31, 37];
 
-    private static Arbitrary<ulong> Numbers { get; } =
+    private static Arbitrary<ulong> ArbitraryNumbers { get; } =
         Gen.Choose(0, int.MaxValue)
             .Two()
             .Select(halves => ((ulong)halves.Item1 << 33) ^ (ulong)halves.Item2)
             .ToArbitrary();
 
-    public static TheoryData<string, bool> Known =>
+    public static TheoryData<string, bool> KnownNumbers =>
         new()
         {
             { "-9223372036854775808", false },
@@ -54,8 +54,8 @@ public sealed class PrimalityTests
         };
 
     [Theory]
-    [MemberData(nameof(Known))]
-    public void A_known_number_is_what_it_is_known_to_be(string text, bool isPrime)
+    [MemberData(nameof(KnownNumbers))]
+    public void Classifies_known_primes_and_non_primes(string text, bool isPrime)
     {
         var number = BigInteger.Parse(text);
         Assert.Equal(isPrime, Primality.IsPrime(number));
@@ -71,9 +71,9 @@ public sealed class PrimalityTests
     }
 
     [Fact]
-    public void Small_numbers_are_prime_as_the_sieve_says()
+    public void Matches_the_sieve_for_small_numbers()
     {
-        var isPrime = Sieve.UpTo(2_000_000);
+        var isPrime = ReferencePrimality.SieveUpTo(2_000_000);
         for (var number = 0; number < isPrime.Length; number++)
         {
             Assert.True(isPrime[number] == Primality.IsPrime((ulong)number), $"{number}");
@@ -81,22 +81,22 @@ public sealed class PrimalityTests
     }
 
     [Fact]
-    public void Numbers_of_32_bit_are_prime_as_division_says()
+    public void Matches_trial_division_for_32_bit_numbers()
     {
         Prop.ForAll(Gen.Choose(0, int.MaxValue).ToArbitrary(), half => Enumerable
                     .Range(0, 2)
                     .All(odd =>
                     {
                         var number = ((uint)half * 2) + (uint)odd;
-                        return Primality.IsPrime(number) == Sieve.ByDivision(number);
+                        return Primality.IsPrime(number) == ReferencePrimality.IsPrimeByTrialDivision(number);
                     }))
             .CheckWithTestSeed();
     }
 
     [Fact]
-    public void Numbers_of_64_bit_are_prime_as_two_other_tests_say()
+    public void Matches_two_other_algorithms_for_64_bit_numbers()
     {
-        Prop.ForAll(Numbers, start => Enumerable
+        Prop.ForAll(ArbitraryNumbers, start => Enumerable
                     .Range(0, 50)
                     .All(step =>
                     {
@@ -104,48 +104,48 @@ public sealed class PrimalityTests
                         var isPrime = Primality.IsPrime(number);
                         return number < 41
                             || (
-                                isPrime == MillerRabin.PassesAll(number, OtherBases)
-                                && isPrime == BailliePsw.IsProbablePrime(number, Never)
+                                isPrime == MillerRabin.PassesAllBases(number, ReferenceBases)
+                                && isPrime == BailliePsw.IsProbablePrime(number, NeverStop)
                             );
                     }))
             .CheckWithTestSeed();
     }
 
     [Fact]
-    public void Every_small_number_passes_as_the_sieve_says_also_the_test_for_large_ones()
+    public void Baillie_PSW_matches_the_sieve_for_small_odd_numbers()
     {
-        var isPrime = Sieve.UpTo(100_000);
+        var isPrime = ReferencePrimality.SieveUpTo(100_000);
         for (var number = 3; number < isPrime.Length; number += 2)
         {
-            Assert.True(isPrime[number] == BailliePsw.IsProbablePrime(number, Never), $"{number}");
+            Assert.True(isPrime[number] == BailliePsw.IsProbablePrime(number, NeverStop), $"{number}");
         }
     }
 
     [Fact]
-    public void A_product_of_two_primes_is_not_prime()
+    public void Product_of_two_primes_is_not_prime()
     {
-        Prop.ForAll(Numbers, Numbers, (left, right) =>
+        Prop.ForAll(ArbitraryNumbers, ArbitraryNumbers, (left, right) =>
             {
-                var (first, second) = (PrimeFrom(left), PrimeFrom(right));
+                var (first, second) = (FindNextPrime(left), FindNextPrime(right));
                 return !Primality.IsPrime((BigInteger)first * second) && !Primality.IsPrime((BigInteger)first * first);
             })
             .CheckWithTestSeed();
     }
 
     [Fact]
-    public void A_large_number_can_be_stopped_in_each_of_its_steps()
+    public void Test_of_a_large_number_can_be_stopped_at_every_step()
     {
         var number = (BigInteger.One << 127) - 1;
-        var asked = 0;
-        Assert.True(Primality.IsPrime(number, () => ++asked < 0));
-        for (var at = 1; at <= asked; at++)
+        var stopChecks = 0;
+        Assert.True(Primality.IsPrime(number, () => ++stopChecks < 0));
+        for (var stopAtCheck = 1; stopAtCheck <= stopChecks; stopAtCheck++)
         {
-            var left = at;
-            Assert.Null(Primality.IsPrime(number, () => --left == 0));
+            var remaining = stopAtCheck;
+            Assert.Null(Primality.IsPrime(number, () => --remaining == 0));
         }
     }
 
-    private static ulong PrimeFrom(ulong start)
+    private static ulong FindNextPrime(ulong start)
     {
         var number = start | 1;
         while (!Primality.IsPrime(number))
@@ -156,5 +156,5 @@ public sealed class PrimalityTests
         return number;
     }
 
-    private static bool Never() => false;
+    private static bool NeverStop() => false;
 }

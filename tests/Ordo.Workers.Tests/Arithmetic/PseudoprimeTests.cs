@@ -9,7 +9,7 @@ namespace Ordo.Workers.Tests.Arithmetic;
 /// </summary>
 public sealed class PseudoprimeTests
 {
-    private const int Limit = 200_000;
+    private const int SearchLimit = 200_000;
 
     [Fact]
     public void Carmichael_numbers_are_not_prime()
@@ -30,7 +30,7 @@ public sealed class PseudoprimeTests
     }
 
     [Fact]
-    public void The_strong_pseudoprimes_to_base_two_are_those_of_the_tables()
+    public void Strong_pseudoprimes_to_base_2_match_the_published_table()
     {
         int[] table =
         [
@@ -54,13 +54,16 @@ public sealed class PseudoprimeTests
             130561,
             196093,
         ];
-        Assert.Equal(table, Composites().Where(number => MillerRabin.PassesAll((ulong)number, [2])));
-        Assert.Equal(table, Composites().Where(number => BailliePsw.PassesBaseTwo(number, Never) == true));
+        Assert.Equal(table, GetOddComposites().Where(number => MillerRabin.PassesAllBases((ulong)number, [2])));
+        Assert.Equal(
+            table,
+            GetOddComposites().Where(number => BailliePsw.IsStrongProbablePrimeBase2(number, NeverStop) == true)
+        );
         Assert.All(table, number => Assert.False(Primality.IsPrime(number)));
     }
 
     [Fact]
-    public void The_strong_lucas_pseudoprimes_are_those_of_the_tables()
+    public void Strong_Lucas_pseudoprimes_match_the_published_table()
     {
         int[] table =
         [
@@ -90,7 +93,10 @@ public sealed class PseudoprimeTests
             192509,
             197801,
         ];
-        Assert.Equal(table, Composites().Where(number => StrongLucas.Passes(number, Never) == true));
+        Assert.Equal(
+            table,
+            GetOddComposites().Where(number => StrongLucasPrimality.IsProbablePrime(number, NeverStop) == true)
+        );
         Assert.All(table, number => Assert.False(Primality.IsPrime(number)));
     }
 
@@ -102,16 +108,16 @@ public sealed class PseudoprimeTests
     [InlineData(3474749660383UL, 6)]
     [InlineData(341550071728321UL, 7)]
     [InlineData(3825123056546413051UL, 9)]
-    public void A_strong_pseudoprime_to_many_bases_is_not_prime(ulong number, int bases)
+    public void Strong_pseudoprime_to_many_bases_is_not_prime(ulong number, int baseCount)
     {
         ulong[] primes = [2, 3, 5, 7, 11, 13, 17, 19, 23, 29, 31, 37];
-        Assert.True(MillerRabin.PassesAll(number, primes.AsSpan(0, bases)));
+        Assert.True(MillerRabin.PassesAllBases(number, primes.AsSpan(0, baseCount)));
         Assert.False(Primality.IsPrime(number));
-        Assert.False(BailliePsw.IsProbablePrime(number, Never));
+        Assert.False(BailliePsw.IsProbablePrime(number, NeverStop));
     }
 
     [Fact]
-    public void A_strong_pseudoprime_of_more_than_64_bit_is_not_prime()
+    public void Strong_pseudoprime_beyond_64_bits_is_not_prime()
     {
         // ψ₁₂ (Sorenson and Webster 2015), and a product that Arnault (1995) built to pass for every prime base below
         // 307.
@@ -122,11 +128,11 @@ public sealed class PseudoprimeTests
         Assert.False(Primality.IsPrime(arnault * ((313 * (arnault - 1)) + 1) * ((353 * (arnault - 1)) + 1)));
     }
 
-    private static IEnumerable<int> Composites()
+    private static IEnumerable<int> GetOddComposites()
     {
-        var isPrime = Sieve.UpTo(Limit);
-        return Enumerable.Range(9, Limit - 9).Where(number => number % 2 != 0 && !isPrime[number]);
+        var isPrime = ReferencePrimality.SieveUpTo(SearchLimit);
+        return Enumerable.Range(9, SearchLimit - 9).Where(number => number % 2 != 0 && !isPrime[number]);
     }
 
-    private static bool Never() => false;
+    private static bool NeverStop() => false;
 }

@@ -8,7 +8,7 @@ namespace Ordo.Workers.Tests.EndToEnd;
 public sealed partial class GuideTests : IAsyncLifetime
 {
     private readonly Dictionary<string, string> _ports = [];
-    private readonly List<RunningProgram> _servers = [];
+    private readonly List<TestProcess> _servers = [];
 
     public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
@@ -21,69 +21,78 @@ public sealed partial class GuideTests : IAsyncLifetime
     }
 
     [Fact]
-    public Task The_session_of_the_prime_server_prints_what_its_page_shows() => RunPageAsync("PRIMES.md");
+    public Task Prime_server_guide_commands_print_the_documented_output() => RunPageAsync("PRIMES.md");
 
     [Fact]
-    public Task The_session_of_the_text_service_prints_what_its_page_shows() => RunPageAsync("TEXT.md");
+    public Task Text_service_guide_commands_print_the_documented_output() => RunPageAsync("TEXT.md");
 
     [Fact]
-    public Task The_session_of_the_broker_prints_what_its_page_shows()
+    public Task Broker_guide_commands_print_the_documented_output()
     {
-        Prerequisite.Require(Record.Exception(LibzmqLibrary.Require) is null, "the package libzmq5");
+        Prerequisite.Require(Record.Exception(LibzmqLoader.EnsureLoaded) is null, "the package libzmq5");
         return RunPageAsync("BROKER.md");
     }
 
     private async Task RunPageAsync(string name)
     {
         var path = $"systems/Ordo.Workers/docs/{name}";
-        var page = WithFreePorts(File.ReadAllText(Repository.PathOf(path)).ReplaceLineEndings("\n"));
-        var commands = Guide.Commands(path);
+        var page = WithFreePorts(File.ReadAllText(Repository.GetFullPath(path)).ReplaceLineEndings("\n"));
+        var commands = MarkdownGuide.ReadShellCommands(path);
         Assert.Contains(commands, command => !command.IsServer);
         foreach (var (line, isServer) in commands)
         {
-            await (isServer ? StartAsync(WithFreePorts(line)) : RunAsync(WithFreePorts(line), page));
+            await (
+                isServer
+                    ? StartServerAsync(WithFreePorts(line))
+                    : AssertDocumentedOutputAsync(WithFreePorts(line), page)
+            );
         }
     }
 
-    private async Task StartAsync(string line)
+    private async Task StartServerAsync(string line)
     {
-        var server = RunningProgram.Shell(Path.GetTempPath(), $"exec {line}");
+        var server = TestProcess.StartShell(Path.GetTempPath(), $"exec {line}");
         _servers.Add(server);
-        string[] readyWords = ["listens on", "is served on", "connected to the broker"];
-        await server.ErrorAsync(error => readyWords.Any(words => error.Contains(words, StringComparison.Ordinal)));
+        string[] readyMarkers = ["listens on", "is served on", "connected to the broker"];
+        await server.WaitForErrorLineAsync(error =>
+            readyMarkers.Any(marker => error.Contains(marker, StringComparison.Ordinal))
+        );
     }
 
     /// <summary>
     /// Waits until a command prints one of the output blocks of the page. It is repeated because the broker's client
     /// waits only one second for an answer, which a busy machine can miss.
     /// </summary>
-    private static async Task RunAsync(string line, string page)
+    private static async Task AssertDocumentedOutputAsync(string line, string page)
     {
         var output = "";
-        await Until.TrueAsync(
+        await Eventually.TrueAsync(
             () => $"the page shows the output of '{line}':\n{output}",
             async () =>
             {
-                await using var program = RunningProgram.Shell(Path.GetTempPath(), line);
-                output = string.Join('\n', (await program.FinishedAsync()).Succeeded().Select(text => text.TrimEnd()));
+                await using var program = TestProcess.StartShell(Path.GetTempPath(), line);
+                output = string.Join(
+                    '\n',
+                    (await program.WaitForResultAsync()).AssertSuccess().Select(text => text.TrimEnd())
+                );
                 return page.Contains($"```text\n{output}\n```", StringComparison.Ordinal);
             }
         );
     }
 
     private string WithFreePorts(string text) =>
-        PublishedPorts()
+        DocumentedPortsRegex()
             .Replace(text, port =>
             {
-                if (!_ports.TryGetValue(port.Value, out var free))
+                if (!_ports.TryGetValue(port.Value, out var freePort))
                 {
-                    free = $"{FreePorts.Tcp()}";
-                    _ports.Add(port.Value, free);
+                    freePort = $"{FreePorts.AllocateTcp()}";
+                    _ports.Add(port.Value, freePort);
                 }
 
-                return free;
+                return freePort;
             });
 
-    [GeneratedRegex(@"\b(7700|7720|500[0-3])\b", RegexOptions.ExplicitCapture, Patterns.LimitMs)]
-    private static partial Regex PublishedPorts();
+    [GeneratedRegex(@"\b(7700|7720|500[0-3])\b", RegexOptions.ExplicitCapture, RegexDefaults.TimeoutMs)]
+    private static partial Regex DocumentedPortsRegex();
 }

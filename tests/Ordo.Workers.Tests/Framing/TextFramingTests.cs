@@ -11,14 +11,14 @@ namespace Ordo.Workers.Tests.Framing;
 /// <summary>Where a number ends on a connection.</summary>
 public sealed partial class TextFramingTests
 {
-    private static readonly Instant Start = new(1_000_000);
+    private static readonly Instant StartTime = new(1_000_000);
 
     private readonly TextFraming _framing = new();
 
     /// <summary>
     /// Text as clients and madmen send it: digits, signs, white space, long runs, and any byte at all.
     /// </summary>
-    private static Arbitrary<string> Texts { get; } =
+    private static Arbitrary<string> ArbitraryTexts { get; } =
         Gen.OneOf(
                 Gen.Elements(
                     "7",
@@ -45,19 +45,19 @@ public sealed partial class TextFramingTests
             .ToArbitrary();
 
     [Fact]
-    public void A_number_without_an_end_is_complete_when_nothing_more_has_come_for_a_while()
+    public void Unterminated_number_completes_after_the_idle_timeout()
     {
-        Receive("154", Start);
-        Receive("92781", Start + (TextFraming.Quiet / 2));
-        var deadline = Start + (TextFraming.Quiet * 1.5);
+        Receive("154", StartTime);
+        Receive("92781", StartTime + (TextFraming.IdleTimeout / 2));
+        var deadline = StartTime + (TextFraming.IdleTimeout * 1.5);
         Assert.Equal(deadline, _framing.Deadline);
 
         _framing.Tick(new Instant(deadline.Microseconds - 1));
-        Assert.Equal([], Taken());
+        Assert.Equal([], DequeueAllNumbers());
         _framing.Tick(deadline);
-        Assert.Equal([15492781L], Taken());
-        Assert.Equal(Instant.Forever, _framing.Deadline);
-        Assert.InRange(TextFraming.Quiet.TotalMilliseconds, 10, 20);
+        Assert.Equal([15492781L], DequeueAllNumbers());
+        Assert.Equal(Instant.DistantFuture, _framing.Deadline);
+        Assert.InRange(TextFraming.IdleTimeout.TotalMilliseconds, 10, 20);
     }
 
     [Theory]
@@ -65,20 +65,20 @@ public sealed partial class TextFramingTests
     [InlineData("7\r\n-7 10\t0\v1\f", new[] { 7L, -7L, 10L, 0L, 1L })]
     [InlineData("  \n\n ", new long[0])]
     [InlineData("9223372036854775807 -9223372036854775808 ", new[] { long.MaxValue, long.MinValue })]
-    public void White_space_ends_a_number_at_once(string text, long[] numbers)
+    public void Whitespace_completes_a_number_immediately(string text, long[] numbers)
     {
-        Receive(text, Start);
-        Assert.Equal(numbers.Select(number => (long?)number), Taken());
-        Assert.Equal(Instant.Forever, _framing.Deadline);
+        Receive(text, StartTime);
+        Assert.Equal(numbers.Select(number => (long?)number), DequeueAllNumbers());
+        Assert.Equal(Instant.DistantFuture, _framing.Deadline);
     }
 
     [Fact]
-    public void Several_numbers_in_one_piece_come_out_in_order_and_the_last_one_waits_for_its_end()
+    public void Numbers_in_one_chunk_keep_their_order_and_the_last_needs_a_terminator()
     {
-        Receive("2 3 5", Start);
-        Assert.Equal([2L, 3L], Taken());
-        _framing.End();
-        Assert.Equal([5L], Taken());
+        Receive("2 3 5", StartTime);
+        Assert.Equal([2L, 3L], DequeueAllNumbers());
+        _framing.CompleteInput();
+        Assert.Equal([5L], DequeueAllNumbers());
     }
 
     [Theory]
@@ -87,97 +87,98 @@ public sealed partial class TextFramingTests
     [InlineData("-\n")]
     [InlineData("9223372036854775808 ")]
     [InlineData("99999999999999999999999999999999999999999999999999999999999999999999999999999999999999 ")]
-    public void What_is_no_number_of_64_bit_is_invalid_and_the_next_one_is_read(string text)
+    public void Invalid_token_yields_an_invalid_request_and_parsing_continues(string text)
     {
-        Receive(text + "11 ", Start);
-        Assert.Equal([null, 11L], Taken());
+        Receive(text + "11 ", StartTime);
+        Assert.Equal([null, 11L], DequeueAllNumbers());
     }
 
     [Fact]
-    public void A_line_without_end_is_one_invalid_request_and_takes_no_memory()
+    public void Oversized_token_is_one_invalid_request_and_is_not_buffered()
     {
-        var piece = Encoding.ASCII.GetBytes(new string('7', 100_000));
-        _framing.Receive(piece, Start);
+        var chunk = Encoding.ASCII.GetBytes(new string('7', 100_000));
+        _framing.Receive(chunk, StartTime);
         var before = GC.GetAllocatedBytesForCurrentThread();
-        for (var times = 0; times < 100; times++)
+        for (var iteration = 0; iteration < 100; iteration++)
         {
-            _framing.Receive(piece, Start);
+            _framing.Receive(chunk, StartTime);
         }
 
-        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, piece.Length - 1); // The runtime may allocate a little of its own.
-        Receive("\n", Start);
-        Assert.Equal([null], Taken());
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, chunk.Length - 1); // The runtime may allocate a little of its own.
+        Receive("\n", StartTime);
+        Assert.Equal([null], DequeueAllNumbers());
     }
 
     [Fact]
-    public void However_the_bytes_are_cut_the_same_requests_come_out()
+    public void Requests_do_not_depend_on_chunk_boundaries()
     {
-        Prop.ForAll(Texts, Gen.Choose(1, 40).ToArbitrary(), (text, length) =>
+        Prop.ForAll(ArbitraryTexts, Gen.Choose(1, 40).ToArbitrary(), (text, length) =>
             {
                 var framing = new TextFraming();
-                foreach (var piece in Encoding.Latin1.GetBytes(text).Chunk(length))
+                foreach (var chunk in Encoding.Latin1.GetBytes(text).Chunk(length))
                 {
-                    framing.Receive(piece, Start);
-                    framing.Tick(Start);
+                    framing.Receive(chunk, StartTime);
+                    framing.Tick(StartTime);
                 }
 
-                framing.End();
-                return Take(framing)
+                framing.CompleteInput();
+                return DequeueNumbers(framing)
                     .SequenceEqual(
-                        text.Split(" \t\n\v\f\r".ToCharArray(), StringSplitOptions.RemoveEmptyEntries).Select(NumberOf)
+                        text.Split(" \t\n\v\f\r".ToCharArray(), StringSplitOptions.RemoveEmptyEntries)
+                            .Select(ParseExpectedNumber)
                     );
             })
             .CheckWithTestSeed();
     }
 
     [Fact]
-    public void Each_pause_ends_what_came_before_it()
+    public void Each_idle_timeout_completes_the_pending_token()
     {
-        Prop.ForAll(Texts, Gen.Choose(1, 40).ToArbitrary(), (text, length) =>
+        Prop.ForAll(ArbitraryTexts, Gen.Choose(1, 40).ToArbitrary(), (text, length) =>
             {
                 var framing = new TextFraming();
-                var now = Start;
+                var now = StartTime;
                 var expected = new List<long?>();
-                foreach (var piece in Encoding.Latin1.GetBytes(text).Chunk(length))
+                foreach (var chunk in Encoding.Latin1.GetBytes(text).Chunk(length))
                 {
-                    framing.Receive(piece, now);
-                    now += TextFraming.Quiet;
+                    framing.Receive(chunk, now);
+                    now += TextFraming.IdleTimeout;
                     framing.Tick(now);
                     expected.AddRange(
                         Encoding
-                            .Latin1.GetString(piece)
+                            .Latin1.GetString(chunk)
                             .Split(" \t\n\v\f\r".ToCharArray(), StringSplitOptions.RemoveEmptyEntries)
-                            .Select(NumberOf)
+                            .Select(ParseExpectedNumber)
                     );
                 }
 
-                return framing.Deadline == Instant.Forever && Take(framing).SequenceEqual(expected);
+                return framing.Deadline == Instant.DistantFuture && DequeueNumbers(framing).SequenceEqual(expected);
             })
             .CheckWithTestSeed();
     }
 
     /// <summary>The rule once more, in the words of the framework.</summary>
-    private static long? NumberOf(string word) =>
-        word.Length <= TextFraming.MaxLength
-        && Whole().IsMatch(word)
-        && BigInteger.Parse(word) is var number
+    private static long? ParseExpectedNumber(string token) =>
+        token.Length <= TextFraming.MaxLength
+        && IntegerRegex().IsMatch(token)
+        && BigInteger.Parse(token) is var number
         && number >= long.MinValue
         && number <= long.MaxValue
             ? (long)number
             : null;
 
     [GeneratedRegex(@"^[+-]?[0-9]+\z", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 10_000)]
-    private static partial Regex Whole();
+    private static partial Regex IntegerRegex();
 
-    private static IEnumerable<long?> Take(TextFraming framing)
+    private static IEnumerable<long?> DequeueNumbers(TextFraming framing)
     {
-        while (framing.TryTake(out var request))
+        while (framing.TryDequeue(out var request))
         {
             yield return request.Number;
         }
     }
 
-    private List<long?> Taken() => [.. Take(_framing)];
+    private List<long?> DequeueAllNumbers() => [.. DequeueNumbers(_framing)];
 
     private void Receive(string text, Instant now) => _framing.Receive(Encoding.ASCII.GetBytes(text), now);
 }

@@ -14,9 +14,9 @@ public sealed class GrpcCommandTests
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Ctrl_C_ends_the_server_at_once_although_streams_are_open()
+    public async Task Ctrl_C_stops_the_server_with_open_streams()
     {
-        var (server, address) = await StartAsync();
+        var (server, address) = await StartServerAsync();
         await using (server)
         {
             using var channel = GrpcChannel.ForAddress(address.ToUri());
@@ -24,42 +24,42 @@ public sealed class GrpcCommandTests
             await call.RequestStream.WriteAsync(new isprime_input { Num = 7 }, Token);
             Assert.True(await call.ResponseStream.MoveNext(Token));
             Assert.Equal(0, await server.InterruptAsync());
-            Assert.Equal(["Shutting down"], server.Output);
-            Assert.Single(server.Errors);
+            Assert.Equal(["Shutting down"], server.OutputLines);
+            Assert.Single(server.ErrorLines);
         }
     }
 
     [Fact]
     [Tier(TestTier.Default)]
-    public async Task The_client_asks_the_server_and_ends_by_Ctrl_C()
+    public async Task Client_queries_the_server_and_exits_on_Ctrl_C()
     {
-        var (server, address) = await StartAsync();
+        var (server, address) = await StartServerAsync();
         await using var _ = server;
-        await using var client = WorkProgram.Start("grpc-client", $"{address}");
-        await client.TypeAsync("isprime 2 10 5555 14567");
-        await client.LineAsync(line => line == "14567 is not prime");
+        await using var client = WorkCommandRunner.Start("grpc-client", $"{address}");
+        await client.WriteInputLineAsync("isprime 2 10 5555 14567");
+        await client.WaitForOutputLineAsync(line => line == "14567 is not prime");
         Assert.Equal(0, await client.InterruptAsync());
 
         // Whether the next prompt stood there already is the race of whoever presses the keys.
         Assert.Equal(
             [">2 is prime", "10 is not prime", "5555 is not prime", "14567 is not prime"],
-            client.Output.Take(4)
+            client.OutputLines.Take(4)
         );
-        Assert.Equal("Shutting down", client.Output[^1]);
-        Assert.Empty(client.Errors);
+        Assert.Equal("Shutting down", client.OutputLines[^1]);
+        Assert.Empty(client.ErrorLines);
     }
 
     [Fact]
-    public async Task Garbage_silence_and_malformed_requests_affect_only_their_own_calls()
+    public async Task Garbage_idle_connections_and_bad_requests_do_not_affect_other_calls()
     {
-        var (server, address) = await StartAsync();
+        var (server, address) = await StartServerAsync();
         await using var _ = server;
         using var channel = GrpcChannel.ForAddress(address.ToUri());
         using var stream = new Isprime.IsprimeClient(channel).isprime(cancellationToken: Token);
         await stream.RequestStream.WriteAsync(new isprime_input { Num = 7 }, Token);
         Assert.True(await stream.ResponseStream.MoveNext(Token));
 
-        using var silent = new TcpClient(address.Host, address.Port);
+        using var idle = new TcpClient(address.Host, address.Port);
         using var hostile = new TcpClient(address.Host, address.Port);
         var garbage = new byte[1_000];
         new Random(TestSeed.Get()).NextBytes(garbage);
@@ -78,21 +78,21 @@ public sealed class GrpcCommandTests
     }
 
     [Fact]
-    public async Task A_port_that_is_taken_is_one_line()
+    public async Task Port_in_use_prints_a_one_line_error()
     {
-        var (server, address) = await StartAsync();
+        var (server, address) = await StartServerAsync();
         await using var _ = server;
         Assert.Equal(
             (1, $"ordo: {address} is taken: stop what listens there, or choose another port."),
-            await FailAsync("grpc", $"{address.Port}")
+            await RunExpectingErrorAsync("grpc", $"{address.Port}")
         );
     }
 
     [Fact]
-    public async Task A_host_that_is_not_ours_is_one_line()
+    public async Task Non_local_host_prints_a_one_line_error()
     {
         // TEST-NET-1 (RFC 5737) is nobody's.
-        var (code, line) = await FailAsync("grpc", $"{FreePorts.Tcp()}", "--host", "192.0.2.1");
+        var (code, line) = await RunExpectingErrorAsync("grpc", $"{FreePorts.AllocateTcp()}", "--host", "192.0.2.1");
         Assert.Equal(1, code);
         Assert.Contains("192.0.2.1", line, StringComparison.Ordinal);
     }
@@ -104,31 +104,31 @@ public sealed class GrpcCommandTests
     [InlineData("grpc", "7720", "--host", "nowhere")]
     [InlineData("grpc-client")]
     [InlineData("grpc-client", "7720")]
-    public async Task A_wrong_call_is_one_line_and_exit_code_2(params string[] arguments) =>
-        Assert.Equal(2, (await FailAsync(arguments)).Code);
+    public async Task Invalid_arguments_print_one_line_and_exit_with_code_2(params string[] arguments) =>
+        Assert.Equal(2, (await RunExpectingErrorAsync(arguments)).Code);
 
     private static async Task<byte[]> CallRawAsync(GrpcChannel channel, string service, string name, byte[] request)
     {
-        var bytes = Marshallers.Create<byte[]>(message => message, message => message);
-        var method = new Method<byte[], byte[]>(MethodType.Unary, service, name, bytes, bytes);
+        var marshaller = Marshallers.Create<byte[]>(message => message, message => message);
+        var method = new Method<byte[], byte[]>(MethodType.Unary, service, name, marshaller, marshaller);
         using var call = channel
             .CreateCallInvoker()
             .AsyncUnaryCall(method, host: null, new CallOptions(cancellationToken: Token), request);
         return await call;
     }
 
-    private static async Task<(int Code, string Line)> FailAsync(params string[] arguments)
+    private static async Task<(int Code, string Line)> RunExpectingErrorAsync(params string[] arguments)
     {
-        var (code, output, errors) = await WorkProgram.RunAsync(arguments);
+        var (code, output, errors) = await WorkCommandRunner.RunAsync(arguments);
         Assert.Empty(output);
         return (code, Assert.Single(errors));
     }
 
-    private static async Task<(RunningProgram Server, HostAndPort Address)> StartAsync()
+    private static async Task<(TestProcess Server, HostAndPort Address)> StartServerAsync()
     {
-        var address = FreeAddress.Take();
-        var server = WorkProgram.Start("grpc", $"{address.Port}");
-        await server.ErrorAsync(line => line.Contains("is served", StringComparison.Ordinal));
+        var address = FreeAddress.Allocate();
+        var server = WorkCommandRunner.Start("grpc", $"{address.Port}");
+        await server.WaitForErrorLineAsync(line => line.Contains("is served", StringComparison.Ordinal));
         return (server, address);
     }
 }

@@ -8,7 +8,7 @@ namespace Ordo.Workers.Tests.Tcp;
 /// <summary>The client against servers in plain Python, and against none.</summary>
 public sealed class PrimeClientTests
 {
-    internal static readonly string[] Published =
+    internal static readonly string[] ExpectedDefaultOutput =
     [
         "15492781 is prime",
         "15492787 is prime",
@@ -30,53 +30,57 @@ public sealed class PrimeClientTests
     [InlineData("bytewise")]
     [InlineData("lines")]
     [Tier(TestTier.Integration)]
-    public async Task The_published_numbers_get_the_published_answers(string style)
+    public async Task Default_numbers_print_the_expected_results(string serverMode)
     {
-        var (isComplete, lines, port) = await AskAsync(style);
+        var (isComplete, lines, port) = await RunAgainstPythonServerAsync(serverMode);
         Assert.True(isComplete);
-        Assert.Equal([$"Connected to ('127.0.0.1', {port})", .. Published, "Completed"], lines);
+        Assert.Equal([$"Connected to ('127.0.0.1', {port})", .. ExpectedDefaultOutput, "Completed"], lines);
     }
 
     [Theory]
     [InlineData("leaves", 2)]
     [InlineData("resets", 2)]
     [Tier(TestTier.Integration)]
-    public async Task A_server_that_fails_on_the_way_is_unavailable(string style, int answers)
+    public async Task Reports_a_server_that_fails_midway_as_unavailable(string serverMode, int responseCount)
     {
-        var (isComplete, lines, port) = await AskAsync(style);
+        var (isComplete, lines, port) = await RunAgainstPythonServerAsync(serverMode);
         Assert.False(isComplete);
         Assert.Equal(
-            [$"Connected to ('127.0.0.1', {port})", .. Published.Take(answers), "Server is unavaliable"],
+            [
+                $"Connected to ('127.0.0.1', {port})",
+                .. ExpectedDefaultOutput.Take(responseCount),
+                "Server is unavaliable",
+            ],
             lines
         );
     }
 
     [Fact]
     [Tier(TestTier.Integration)]
-    public async Task Whatever_else_a_server_says_is_shown()
+    public async Task Prints_unrecognized_responses()
     {
-        var (isComplete, lines, _) = await AskAsync("nonsense");
+        var (isComplete, lines, _) = await RunAgainstPythonServerAsync("nonsense");
         Assert.True(isComplete);
         Assert.Equal(
-            [.. PrimeClient.PublishedNumbers.Select(number => $"{number} it is a number"), "Completed"],
+            [.. PrimeClient.DefaultNumbers.Select(number => $"{number} it is a number"), "Completed"],
             lines.Skip(1)
         );
     }
 
     [Fact]
     [Tier(TestTier.Integration)]
-    public async Task Without_a_server_one_line_says_so_and_the_exit_code_is_not_0()
+    public async Task Unreachable_server_prints_one_line_and_exits_with_code_1()
     {
-        var (code, output, errors) = await WorkProgram.RunAsync("tcp-client", $"{FreeAddress.Take()}");
+        var (code, output, errors) = await WorkCommandRunner.RunAsync("tcp-client", $"{FreeAddress.Allocate()}");
         Assert.Equal(1, code);
         Assert.Equal(["Server is unavaliable"], output);
         Assert.Empty(errors);
     }
 
     [Fact]
-    public async Task Our_client_and_our_server_agree_about_any_number()
+    public async Task Client_prints_correct_results_from_the_Ordo_server()
     {
-        await using var server = new RunningServer();
+        await using var server = new PrimeServerFixture();
         using var output = new StringWriter(CultureInfo.InvariantCulture);
         Assert.True(
             await PrimeClient.RunAsync(
@@ -91,14 +95,16 @@ public sealed class PrimeClientTests
         );
     }
 
-    private static async Task<(bool IsComplete, string[] Lines, int Port)> AskAsync(string style)
+    private static async Task<(bool IsComplete, string[] Lines, int Port)> RunAgainstPythonServerAsync(
+        string serverMode
+    )
     {
-        await using var server = Python.Start("Tcp/tcp_peer.py", [], "serve", style);
-        var port = int.Parse(await server.LineAsync(_ => true), CultureInfo.InvariantCulture);
+        await using var server = Python.StartScript("Tcp/tcp_peer.py", [], "serve", serverMode);
+        var port = int.Parse(await server.WaitForOutputLineAsync(_ => true), CultureInfo.InvariantCulture);
         await using var output = new StringWriter(CultureInfo.InvariantCulture);
         var isComplete = await PrimeClient.RunAsync(
             new HostAndPort("127.0.0.1", port),
-            PrimeClient.PublishedNumbers,
+            PrimeClient.DefaultNumbers,
             output
         );
         return (isComplete, output.ToString().TrimEnd().Split('\n'), port);

@@ -10,67 +10,69 @@ namespace Ordo.Workers.Tests.Tcp;
 public sealed class PrimeServerTests
 {
     [Fact]
-    public async Task Numbers_in_one_piece_are_answered_in_order_and_what_is_no_number_keeps_the_connection()
+    public async Task Responds_in_order_and_keeps_the_connection_after_invalid_input()
     {
-        await using var server = new RunningServer();
+        await using var server = new PrimeServerFixture();
         using var client = server.Connect();
-        client.Say("2 3 1 0 -7 9223372036854775783 9223372036854775807\nx 99999999999999999999 11");
-        client.Hear(
+        client.SendText("2 3 1 0 -7 9223372036854775783 9223372036854775807\nx 99999999999999999999 11");
+        client.ExpectText(
             "is primeis primeis not primeis not primeis not primeis primeis not primeinvalid inputinvalid inputis prime"
         );
-        client.Say("7");
-        client.Hear("is prime");
+        client.SendText("7");
+        client.ExpectText("is prime");
     }
 
     [Fact]
-    public async Task What_was_sent_before_the_end_is_answered_before_the_end()
+    public async Task Responds_to_pending_requests_after_the_client_half_closes()
     {
-        await using var server = new RunningServer(style: new AnswerStyle(IsFull: true, EndsLine: true));
+        await using var server = new PrimeServerFixture(
+            format: new PrimeResponseFormat(IncludeNumber: true, AppendNewline: true)
+        );
         using var client = server.Connect();
-        client.Say("15492781\r\n-7 15492810");
+        client.SendText("15492781\r\n-7 15492810");
         client.Shutdown(SocketShutdown.Send);
-        client.Hear("15492781 is prime\n-7 is not prime\n15492810 is not prime\n");
-        client.HearEnd();
+        client.ExpectText("15492781 is prime\n-7 is not prime\n15492810 is not prime\n");
+        client.ExpectEndOfStream();
     }
 
     [Fact]
-    public async Task More_clients_than_workers_wait_and_are_served_in_their_order_when_one_leaves()
+    public async Task Excess_clients_are_queued_and_served_in_order()
     {
-        await using var server = new RunningServer(workers: 2);
+        await using var server = new PrimeServerFixture(workers: 2);
         using var first = server.Connect();
         using var second = server.Connect();
-        second.Say("4");
-        second.Hear("is not prime");
-        first.Say("2");
-        first.Hear("is prime");
+        second.SendText("4");
+        second.ExpectText("is not prime");
+        first.SendText("2");
+        first.ExpectText("is prime");
 
         using var third = server.Connect();
         using var fourth = server.Connect();
-        third.Say("3 ");
-        fourth.Say("4 ");
-        first.Say("5");
-        first.Hear("is prime");
+        third.SendText("3 ");
+        fourth.SendText("4 ");
+        first.SendText("5");
+        first.ExpectText("is prime");
         Assert.Equal((0, 0), (third.Available, fourth.Available));
-        Assert.Equal(2, server.Lines.Count);
+        Assert.Equal(2, server.OutputLines.Count);
 
         first.Dispose();
-        third.Hear("is prime");
+        third.ExpectText("is prime");
         Assert.Equal(0, fourth.Available);
         third.Dispose();
-        fourth.Hear("is not prime");
+        fourth.ExpectText("is not prime");
     }
 
     [Fact]
-    public async Task Clients_that_reset_in_the_middle_of_a_request_take_no_worker_with_them()
+    public async Task Workers_survive_connection_resets_during_a_request()
     {
-        await using var server = new RunningServer(workers: 2);
-        for (var times = 0; times < 20; times++)
+        await using var server = new PrimeServerFixture(workers: 2);
+        for (var iteration = 0; iteration < 20; iteration++)
         {
             var client = server.Connect();
-            client.Say("7 123");
-            if (times % 2 == 0)
+            client.SendText("7 123");
+            if (iteration % 2 == 0)
             {
-                client.Hear("is prime");
+                client.ExpectText("is prime");
             }
 
             client.LingerState = new LingerOption(enable: true, seconds: 0);
@@ -78,63 +80,66 @@ public sealed class PrimeServerTests
         }
 
         // Both workers are there still: one client each, at the same time.
-        using var one = server.Connect();
-        using var other = server.Connect();
-        one.Say("7");
-        one.Hear("is prime");
-        other.Say("8");
-        other.Hear("is not prime");
+        using var first = server.Connect();
+        using var second = server.Connect();
+        first.SendText("7");
+        first.ExpectText("is prime");
+        second.SendText("8");
+        second.ExpectText("is not prime");
     }
 
     [Fact]
-    public async Task A_stop_ends_workers_that_wait_work_or_send_and_closes_every_connection()
+    public async Task Stop_ends_idle_and_busy_workers_and_closes_all_connections()
     {
-        await using var server = new RunningServer(workers: 3);
-        using var silent = server.Connect();
-        using var typing = server.Connect();
-        using var deaf = server.Connect();
-        using var waiting = server.Connect();
-        silent.Say("7");
-        silent.Hear("is prime");
-        typing.Say("5 12");
-        typing.Hear("is prime");
-        deaf.Say("7");
-        deaf.Hear("is prime");
-        FillUntilItHoldsBack(deaf);
+        await using var server = new PrimeServerFixture(workers: 3);
+        using var idle = server.Connect();
+        using var midRequest = server.Connect();
+        using var nonReading = server.Connect();
+        using var queued = server.Connect();
+        idle.SendText("7");
+        idle.ExpectText("is prime");
+        midRequest.SendText("5 12");
+        midRequest.ExpectText("is prime");
+        nonReading.SendText("7");
+        nonReading.ExpectText("is prime");
+        SendUntilBackpressure(nonReading);
 
         await server.StopAsync();
-        silent.HearEnd();
-        HearTheRestAndTheEnd(waiting); // The connection is reset if the server had not accepted it yet.
-        HearTheRestAndTheEnd(typing);
-        HearTheRestAndTheEnd(deaf);
-        Assert.Equal(["", "Shutting down", "Done"], server.Lines.TakeLast(3));
-        Assert.Equal(3, server.Lines.Count(line => line.EndsWith(" connected", StringComparison.Ordinal)));
-        Assert.DoesNotContain(server.Lines, line => line.EndsWith("disconnected", StringComparison.Ordinal));
+        idle.ExpectEndOfStream();
+        DrainUntilClosed(queued); // The connection is reset if the server had not accepted it yet.
+        DrainUntilClosed(midRequest);
+        DrainUntilClosed(nonReading);
+        Assert.Equal(["", "Shutting down", "Done"], server.OutputLines.TakeLast(3));
+        Assert.Equal(3, server.OutputLines.Count(line => line.EndsWith(" connected", StringComparison.Ordinal)));
+        Assert.DoesNotContain(server.OutputLines, line => line.EndsWith("disconnected", StringComparison.Ordinal));
         Assert.Throws<SocketException>(server.Connect);
     }
 
     [Fact]
-    public async Task The_console_tells_who_comes_and_goes()
+    public async Task Logs_connects_and_disconnects()
     {
-        await using var server = new RunningServer();
+        await using var server = new PrimeServerFixture();
         using (var client = server.Connect())
         {
-            client.Say("7");
-            client.Hear("is prime");
-            Assert.Equal([$"{PeerName.Of((System.Net.IPEndPoint)client.LocalEndPoint!)} connected"], server.Lines);
+            client.SendText("7");
+            client.ExpectText("is prime");
+            Assert.Equal(
+                [$"{PythonAddressFormatter.Format((System.Net.IPEndPoint)client.LocalEndPoint!)} connected"],
+                server.OutputLines
+            );
             client.Shutdown(SocketShutdown.Send);
-            client.HearEnd();
+            client.ExpectEndOfStream();
         }
 
         await server.StopAsync();
-        Assert.Matches(@"^\('127\.0\.0\.1', \d+\) disconnected$", server.Lines.ElementAt(1));
+        Assert.Matches(@"^\('127\.0\.0\.1', \d+\) disconnected$", server.OutputLines.ElementAt(1));
     }
 
     [Fact]
-    public async Task Random_numbers_from_many_clients_are_all_answered_rightly()
+    public async Task Concurrent_clients_get_correct_results_for_random_numbers()
     {
         var seed = (ulong)TestSeed.Get();
-        await using var server = new RunningServer(workers: 8);
+        await using var server = new PrimeServerFixture(workers: 8);
         await Task.WhenAll(
             Enumerable
                 .Range(0, 8)
@@ -144,16 +149,18 @@ public sealed class PrimeServerTests
                         {
                             var random = new SeededRandom(seed + (ulong)number);
                             using var client = server.Connect();
-                            for (var times = 0; times < 20; times++)
+                            for (var iteration = 0; iteration < 20; iteration++)
                             {
                                 var numbers = Enumerable
                                     .Range(0, 500)
-                                    .Select(_ => (long)(random.NextBits() >> random.Below(64)))
+                                    .Select(_ => (long)(random.NextUInt64() >> random.Next(64)))
                                     .ToList();
-                                client.Say(string.Join('\n', numbers) + "\n");
-                                client.Hear(
+                                client.SendText(string.Join('\n', numbers) + "\n");
+                                client.ExpectText(
                                     string.Concat(
-                                        numbers.Select(asked => Primality.IsPrime(asked) ? "is prime" : "is not prime")
+                                        numbers.Select(candidate =>
+                                            Primality.IsPrime(candidate) ? "is prime" : "is not prime"
+                                        )
                                     )
                                 );
                             }
@@ -170,13 +177,13 @@ public sealed class PrimeServerTests
     /// Reads the answers that were on their way; what it had asked beyond them makes the system of the server reset the
     /// connection instead of ending it.
     /// </summary>
-    private static void HearTheRestAndTheEnd(Socket client)
+    private static void DrainUntilClosed(Socket client)
     {
         client.Blocking = true;
-        var piece = new byte[64 * 1024];
+        var buffer = new byte[64 * 1024];
         try
         {
-            while (client.Receive(piece) > 0)
+            while (client.Receive(buffer) > 0)
             {
                 // An answer that nobody waits for any more.
             }
@@ -190,14 +197,14 @@ public sealed class PrimeServerTests
     /// <summary>
     /// Asks and reads nothing, until the answers have filled all buffers and the server takes no more.
     /// </summary>
-    private static void FillUntilItHoldsBack(Socket client)
+    private static void SendUntilBackpressure(Socket client)
     {
         client.Blocking = false;
         var text = new byte[64 * 1024];
         text.AsSpan().Fill((byte)'7');
-        for (var at = 1; at < text.Length; at += 2)
+        for (var index = 1; index < text.Length; index += 2)
         {
-            text[at] = (byte)' ';
+            text[index] = (byte)' ';
         }
 
         while (client.Poll(TimeSpan.FromMilliseconds(200), SelectMode.SelectWrite))

@@ -5,49 +5,54 @@ namespace Ordo.Workers.Tests.ZeroMq;
 /// <summary>What the broker does with each message, without sockets.</summary>
 public sealed class BrokerTests
 {
-    private readonly Broker _broker = new(echoesAll: false);
-    private readonly List<string> _done = [];
+    private readonly Broker _broker = new(echoAll: false);
+    private readonly List<string> _recordedEffects = [];
 
     [Fact]
-    public void A_line_is_acknowledged_and_shown_to_all_clients()
+    public void Chat_line_is_acknowledged_and_published_to_all_clients()
     {
-        FromClient("c1 _ hello");
-        Expect("client c1 _ ack", "console Received request: b'hello'", "clients hello");
+        SendClientMessage("c1 _ hello");
+        AssertEffects("client c1 _ ack", "console Received request: b'hello'", "clients hello");
     }
 
     [Fact]
-    public void A_request_goes_to_the_workers_and_an_answer_to_all_clients()
+    public void Request_goes_to_workers_and_the_response_to_all_clients()
     {
-        Take(
-            _broker.FromClient([
+        RecordEffects(
+            _broker.HandleClientMessage([
                 [1],
                 [],
                 "isprime 7"u8.ToArray(),
             ])
         );
-        Expect(
+        AssertEffects(
             "client \u0001 _ ack",
             "console Received request: b'isprime 7'",
             "console found keywords",
             "workers isprime 7"
         );
-        Take(Broker.FromPublisher(["7 is prime"u8.ToArray()]));
-        Expect("console 7 is prime", "clients 7 is prime");
+        RecordEffects(Broker.HandleWorkerMessage(["7 is prime"u8.ToArray()]));
+        AssertEffects("console 7 is prime", "clients 7 is prime");
     }
 
     [Fact]
-    public void A_number_before_the_empty_frame_comes_back_with_the_acknowledgement()
+    public void Acknowledgment_echoes_the_correlation_id()
     {
-        FromClient("c1 0001 _ gcd");
-        Expect("client c1 0001 _ ack", "console Received request: b'gcd'", "console found keywords", "workers gcd");
+        SendClientMessage("c1 0001 _ gcd");
+        AssertEffects(
+            "client c1 0001 _ ack",
+            "console Received request: b'gcd'",
+            "console found keywords",
+            "workers gcd"
+        );
     }
 
     [Fact]
-    public void Requests_are_shown_to_the_clients_when_all_is_echoed()
+    public void Echo_all_also_publishes_requests_to_clients()
     {
-        var broker = new Broker(echoesAll: true);
-        Take(broker.FromClient(Said.Frames("c1 _ isprime")));
-        Expect(
+        var broker = new Broker(echoAll: true);
+        RecordEffects(broker.HandleClientMessage(BrokerTestNotation.ParseFrames("c1 _ isprime")));
+        AssertEffects(
             "client c1 _ ack",
             "console Received request: b'isprime'",
             "clients isprime",
@@ -63,44 +68,44 @@ public sealed class BrokerTests
     [InlineData("c1 _")]
     [InlineData("c1")]
     [InlineData("c1 1 2 3 4 5 6 7 8 _ hello")]
-    public void Odd_messages_are_acknowledged_where_that_is_possible_and_nothing_more(
+    public void Malformed_messages_are_acknowledged_if_possible_but_not_forwarded(
         string message,
         params string[] effects
     )
     {
-        FromClient(message);
-        Expect(effects);
+        SendClientMessage(message);
+        AssertEffects(effects);
     }
 
     [Fact]
-    public void What_is_no_text_is_shown_to_nobody()
+    public void Non_text_messages_are_not_published()
     {
-        Take(
-            _broker.FromClient([
+        RecordEffects(
+            _broker.HandleClientMessage([
                 [1],
                 [],
                 [0xff],
             ])
         );
-        Take(
-            _broker.FromClient([
+        RecordEffects(
+            _broker.HandleClientMessage([
                 [1],
                 [],
                 [.. "isprime "u8, 0xff],
             ])
         );
-        Take(
-            Broker.FromPublisher([
+        RecordEffects(
+            Broker.HandleWorkerMessage([
                 [0xff],
             ])
         );
-        Take(
-            Broker.FromPublisher([
+        RecordEffects(
+            Broker.HandleWorkerMessage([
                 [],
             ])
         );
-        Take(Broker.FromPublisher(Said.Frames("two frames")));
-        Expect(
+        RecordEffects(Broker.HandleWorkerMessage(BrokerTestNotation.ParseFrames("two frames")));
+        AssertEffects(
             "client \u0001 _ ack",
             "console Received request: b'\\xff'",
             "client \u0001 _ ack",
@@ -109,19 +114,21 @@ public sealed class BrokerTests
     }
 
     [Fact]
-    public void A_text_cannot_write_elsewhere_on_the_console()
+    public void Console_output_has_control_characters_sanitized()
     {
-        Take(Broker.FromPublisher(["a\nb\u001b[2J"u8.ToArray()]));
-        Assert.Equal("console a b\\u001b[2J", _done[0]);
+        RecordEffects(Broker.HandleWorkerMessage(["a\nb\u001b[2J"u8.ToArray()]));
+        Assert.Equal("console a b\\u001b[2J", _recordedEffects[0]);
     }
 
-    private void FromClient(string message) => Take(_broker.FromClient(Said.Frames(message)));
+    private void SendClientMessage(string message) =>
+        RecordEffects(_broker.HandleClientMessage(BrokerTestNotation.ParseFrames(message)));
 
-    private void Take(IEnumerable<BrokerEffect> effects) => _done.AddRange(effects.Select(Said.Text));
+    private void RecordEffects(IEnumerable<BrokerEffect> effects) =>
+        _recordedEffects.AddRange(effects.Select(BrokerTestNotation.FormatEffect));
 
-    private void Expect(params string[] effects)
+    private void AssertEffects(params string[] effects)
     {
-        Assert.Equal(effects, _done);
-        _done.Clear();
+        Assert.Equal(effects, _recordedEffects);
+        _recordedEffects.Clear();
     }
 }

@@ -5,40 +5,40 @@ namespace Ordo.Workers.Tests.ZeroMq;
 public sealed class WorkerCrashTests
 {
     [Fact]
-    public async Task A_request_is_lost_with_its_only_worker_and_later_requests_are_answered()
+    public async Task Crash_of_the_only_worker_loses_its_request_but_later_ones_succeed()
     {
-        await using var room = new Room();
-        await room.StartBrokerAsync();
-        var client = room.Start("client");
-        await Room.RepeatAsync(client, "here", "here");
-        await CrashWorkerWithRequestAsync(room, client, "isprime 7");
+        await using var harness = new ZmqProcessHarness();
+        await harness.StartBrokerAsync();
+        var client = harness.Start("client");
+        await ZmqProcessHarness.SendUntilOutputAsync(client, "here", "here");
+        await CrashWorkerWithRequestAsync(harness, client, "isprime 7");
 
-        room.Start("primer");
-        await Room.RepeatAsync(client, "isprime 11", "11 is prime");
+        harness.Start("primer");
+        await ZmqProcessHarness.SendUntilOutputAsync(client, "isprime 11", "11 is prime");
 
-        Assert.DoesNotContain("7 is prime", client.Output);
+        Assert.DoesNotContain("7 is prime", client.OutputLines);
     }
 
     [Fact]
-    public async Task A_second_worker_answers_a_request_with_which_the_first_one_died()
+    public async Task Second_worker_responds_when_the_first_crashes()
     {
-        await using var room = new Room();
-        await room.StartBrokerAsync();
-        var client = room.Start("client");
-        room.Start("primer");
-        await Room.RepeatAsync(client, "isprime 11", "11 is prime");
+        await using var harness = new ZmqProcessHarness();
+        await harness.StartBrokerAsync();
+        var client = harness.Start("client");
+        harness.Start("primer");
+        await ZmqProcessHarness.SendUntilOutputAsync(client, "isprime 11", "11 is prime");
 
-        await CrashWorkerWithRequestAsync(room, client, "isprime 7");
+        await CrashWorkerWithRequestAsync(harness, client, "isprime 7");
 
-        await client.LineAsync(line => line == "7 is prime");
+        await client.WaitForOutputLineAsync(line => line == "7 is prime");
     }
 
     /// <summary>Starts a worker that never answers, and kills it once it has received the request.</summary>
-    private static async Task CrashWorkerWithRequestAsync(Room room, RunningProgram client, string request)
+    private static async Task CrashWorkerWithRequestAsync(ZmqProcessHarness harness, TestProcess client, string request)
     {
-        var worker = room.StartPython("stuck");
-        await Room.RepeatAsync(client, "isprime 2", "received isprime 2", shownBy: worker);
-        await Room.AskAsync(client, request, $"received {request}", shownBy: worker);
+        var worker = harness.StartPython("stuck");
+        await ZmqProcessHarness.SendUntilOutputAsync(client, "isprime 2", "received isprime 2", outputSource: worker);
+        await ZmqProcessHarness.SendAndExpectAsync(client, request, $"received {request}", outputSource: worker);
         await worker.KillAsync();
     }
 }

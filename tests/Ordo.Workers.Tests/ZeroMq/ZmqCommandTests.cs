@@ -19,38 +19,38 @@ public sealed class ZmqCommandTests
     )]
     [InlineData(2, "primer 5002 0", "worker_outputs must be 1 to 65535, not '0'")]
     [InlineData(2, "client 5000 5001 --host a_b!", "The host must be a name or an IP address of 1 to 255 characters")]
-    public async Task A_call_that_makes_no_sense_is_one_line(int code, string arguments, string says) =>
-        await RefusesAsync(code, arguments, says);
+    public async Task Invalid_arguments_print_a_one_line_error(int code, string arguments, string expectedError) =>
+        await AssertFailsAsync(code, arguments, expectedError);
 
     [Fact]
-    public async Task An_address_of_another_machine_cannot_be_listened_on()
+    public async Task Broker_fails_to_listen_on_a_non_local_address()
     {
-        await using var room = new Room(); // It skips this where libzmq is not to be had.
-        await RefusesAsync(
+        await using var harness = new ZmqProcessHarness(); // It skips this where libzmq is not to be had.
+        await AssertFailsAsync(
             1,
             "broker 31999 5001 5002 5003 --host 192.0.2.1",
             "the broker cannot listen on 192.0.2.1:31999: "
         );
     }
 
-    private static async Task RefusesAsync(int code, string arguments, string says)
+    private static async Task AssertFailsAsync(int code, string arguments, string expectedError)
     {
-        var result = await WorkProgram.RunAsync(["zmq", .. arguments.Split(' ')]);
+        var result = await WorkCommandRunner.RunAsync(["zmq", .. arguments.Split(' ')]);
         Assert.Equal(code, result.ExitCode);
-        Assert.Empty(result.Output);
-        Assert.Contains(says, Assert.Single(result.Errors), StringComparison.Ordinal);
+        Assert.Empty(result.OutputLines);
+        Assert.Contains(expectedError, Assert.Single(result.ErrorLines), StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task A_port_that_is_taken_is_named()
+    public async Task Broker_reports_a_port_in_use()
     {
-        await using var room = new Room();
-        await room.StartBrokerAsync();
-        var second = room.Start("broker");
-        Assert.Equal(1, await second.ExitAsync());
+        await using var harness = new ZmqProcessHarness();
+        await harness.StartBrokerAsync();
+        var second = harness.Start("broker");
+        Assert.Equal(1, await second.WaitForExitAsync());
         Assert.EndsWith(
             "Address already in use. End what listens there, or take another port.",
-            Assert.Single(second.Errors),
+            Assert.Single(second.ErrorLines),
             StringComparison.Ordinal
         );
     }
@@ -58,22 +58,22 @@ public sealed class ZmqCommandTests
     [Theory]
     [InlineData("::1")]
     [InlineData("[::1]")]
-    public async Task An_address_of_IPv6_is_taken_with_and_without_brackets(string host)
+    public async Task Accepts_an_IPv6_address_with_or_without_brackets(string host)
     {
-        await using var room = new Room();
+        await using var harness = new ZmqProcessHarness();
         Prerequisite.Require(Socket.OSSupportsIPv6, "IPv6");
-        await room.StartBrokerAsync("--host", "::1");
-        var client = room.Start("client", "--host", host);
-        await Room.RepeatAsync(client, "hello", "hello");
+        await harness.StartBrokerAsync("--host", "::1");
+        var client = harness.Start("client", "--host", host);
+        await ZmqProcessHarness.SendUntilOutputAsync(client, "hello", "hello");
     }
 
     [Theory]
     [InlineData(4, 2, 5)]
     [InlineData(3, 9, 0)]
-    public void A_library_that_is_too_old_is_one_line(int major, int minor, int patch)
+    public void Rejects_a_libzmq_version_below_the_minimum(int major, int minor, int patch)
     {
-        var failure = Assert.Throws<CommandException>(() => LibzmqLibrary.CheckVersion(major, minor, patch));
-        Assert.Equal(CommandException.Failed, failure.ExitCode);
+        var failure = Assert.Throws<CommandException>(() => LibzmqLoader.CheckVersion(major, minor, patch));
+        Assert.Equal(CommandException.FailureExitCode, failure.ExitCode);
         Assert.Equal(
             $"ZeroMQ's library is of version {major}.{minor}.{patch}, and 4.3.0 is needed: install a newer package libzmq5, zeromq or libzmq.",
             failure.Message
@@ -83,14 +83,14 @@ public sealed class ZmqCommandTests
     [Theory]
     [InlineData(4, 3, 0)]
     [InlineData(5, 0, 0)]
-    public void A_library_that_is_new_enough_is_taken(int major, int minor, int patch) =>
-        LibzmqLibrary.CheckVersion(major, minor, patch);
+    public void Accepts_a_supported_libzmq_version(int major, int minor, int patch) =>
+        LibzmqLoader.CheckVersion(major, minor, patch);
 
     [Fact]
-    public void A_missing_library_is_one_line_that_names_its_package()
+    public void Missing_libzmq_error_names_the_package_to_install()
     {
-        var failure = Assert.Throws<CommandException>(() => LibzmqLibrary.Load(["libnowhere.so.5"]));
-        Assert.Equal(CommandException.Failed, failure.ExitCode);
+        var failure = Assert.Throws<CommandException>(() => LibzmqLoader.Load(["libnowhere.so.5"]));
+        Assert.Equal(CommandException.FailureExitCode, failure.ExitCode);
         Assert.Contains(
             "(libnowhere.so.5) is not installed: install the package libzmq5 (Debian, Ubuntu)",
             failure.Message,

@@ -13,12 +13,12 @@ namespace Ordo.Benchmarks.Etcd;
 /// </summary>
 internal sealed class EtcdCluster : IAsyncDisposable
 {
-    private const string Program = "etcd";
+    private const string ExecutableName = "etcd";
 
     /// <summary>
     /// Runs etcd, tells its process id, and ends it when the standard input is closed: at the latest when we are gone.
     /// </summary>
-    private const string Keeper = """
+    private const string SupervisorScript = """
         trap '' INT TERM HUP # Signals of the terminal are for us alone.
         exec 3<&0
         "$@" < /dev/null > /dev/null 2>&1 &
@@ -28,23 +28,24 @@ internal sealed class EtcdCluster : IAsyncDisposable
         wait
         """;
 
-    private readonly List<Process> _keepers = [];
-    private readonly List<int> _processes = [];
+    private readonly List<Process> _supervisors = [];
+    private readonly List<int> _processIds = [];
 
-    private EtcdCluster(int members) => Places = ClusterFile.Create(members, Ports.FindFreeBase(members)).Members;
+    private EtcdCluster(int memberCount) =>
+        Members = ClusterFile.Create(memberCount, ClusterPorts.FindFreeBasePort(memberCount)).Members;
 
     /// <summary>Where the members are; clients connect to the API ports.</summary>
-    public IReadOnlyList<MemberEntry> Places { get; }
+    public IReadOnlyList<ClusterFileMember> Members { get; }
 
     /// <summary>The processes of the members.</summary>
-    public IReadOnlyList<int> Processes => _processes;
+    public IReadOnlyList<int> ProcessIds => _processIds;
 
     /// <summary>Looks whether the program is there.</summary>
     /// <exception cref="CommandException">It is not.</exception>
     public static void EnsureInstalled()
     {
         var folders = (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator);
-        if (!folders.Any(folder => File.Exists(Path.Combine(folder, Program))))
+        if (!folders.Any(folder => File.Exists(Path.Combine(folder, ExecutableName))))
         {
             throw new CommandException(
                 "The program etcd is not in PATH: install it (package etcd-server on Debian) and start again."
@@ -54,15 +55,15 @@ internal sealed class EtcdCluster : IAsyncDisposable
 
     /// <summary>Starts the processes; they find each other by themselves.</summary>
     /// <param name="directory">Where their data goes.</param>
-    /// <param name="members">How many.</param>
-    public static async Task<EtcdCluster> StartAsync(string directory, int members)
+    /// <param name="memberCount">How many.</param>
+    public static async Task<EtcdCluster> StartAsync(string directory, int memberCount)
     {
-        var cluster = new EtcdCluster(members);
+        var cluster = new EtcdCluster(memberCount);
         try
         {
-            foreach (var member in cluster.Places)
+            foreach (var member in cluster.Members)
             {
-                await cluster.StartAsync(member, Path.Combine(directory, $"etcd-{member.Id}"));
+                await cluster.StartMemberAsync(member, Path.Combine(directory, $"etcd-{member.Id}"));
             }
 
             return cluster;
@@ -77,59 +78,59 @@ internal sealed class EtcdCluster : IAsyncDisposable
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
-        foreach (var keeper in _keepers)
+        foreach (var supervisor in _supervisors)
         {
-            keeper.StandardInput.Close();
-            await keeper.WaitForExitAsync();
-            keeper.Dispose();
+            supervisor.StandardInput.Close();
+            await supervisor.WaitForExitAsync();
+            supervisor.Dispose();
         }
     }
 
-    private static string Name(MemberEntry member) => $"member-{member.Id}";
+    private static string GetMemberName(ClusterFileMember member) => $"member-{member.Id}";
 
-    private static string Clients(MemberEntry member) => $"http://{member.Address}:{member.ApiPort}";
+    private static string GetClientUrl(ClusterFileMember member) => $"http://{member.Address}:{member.ApiPort}";
 
-    private static string Peers(MemberEntry member) => $"http://{member.Address}:{member.PeerPort}";
+    private static string GetPeerUrl(ClusterFileMember member) => $"http://{member.Address}:{member.PeerPort}";
 
-    private async Task StartAsync(MemberEntry member, string data)
+    private async Task StartMemberAsync(ClusterFileMember member, string dataDirectory)
     {
-        string[] words =
+        string[] arguments =
         [
             "-c",
-            Keeper,
+            SupervisorScript,
             "sh",
-            Program,
+            ExecutableName,
             "--name",
-            Name(member),
+            GetMemberName(member),
             "--data-dir",
-            data,
+            dataDirectory,
             "--listen-client-urls",
-            Clients(member),
+            GetClientUrl(member),
             "--advertise-client-urls",
-            Clients(member),
+            GetClientUrl(member),
             "--listen-peer-urls",
-            Peers(member),
+            GetPeerUrl(member),
             "--initial-advertise-peer-urls",
-            Peers(member),
+            GetPeerUrl(member),
             "--initial-cluster",
-            string.Join(',', Places.Select(each => $"{Name(each)}={Peers(each)}")),
+            string.Join(',', Members.Select(peer => $"{GetMemberName(peer)}={GetPeerUrl(peer)}")),
             "--initial-cluster-state",
             "new",
         ];
         try
         {
-            var keeper = Process.Start(
-                new ProcessStartInfo("/bin/sh", words)
+            var supervisor = Process.Start(
+                new ProcessStartInfo("/bin/sh", arguments)
                 {
                     UseShellExecute = false,
                     RedirectStandardInput = true,
                     RedirectStandardOutput = true,
                 }
             )!;
-            _keepers.Add(keeper);
-            _processes.Add(
+            _supervisors.Add(supervisor);
+            _processIds.Add(
                 int.Parse(
-                    await keeper.StandardOutput.ReadLineAsync() ?? "",
+                    await supervisor.StandardOutput.ReadLineAsync() ?? "",
                     NumberStyles.None,
                     CultureInfo.InvariantCulture
                 )

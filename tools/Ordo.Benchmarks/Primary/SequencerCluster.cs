@@ -8,10 +8,10 @@ namespace Ordo.Benchmarks.Primary;
 /// <summary>Three server processes of <c>ordo classic primary</c>, and a client that checks their IDs.</summary>
 internal sealed class SequencerCluster(string directory, string protocol) : IAsyncDisposable
 {
-    public const int Servers = 3;
+    public const int ServerCount = 3;
 
     private const int ClientPortOffset = 1000;
-    private const string GetIdCall = "<methodCall><methodName>get_id</methodName></methodCall>";
+    private const string GetIdRequestXml = "<methodCall><methodName>get_id</methodName></methodCall>";
 
     private static readonly TimeSpan StartTimeout = TimeSpan.FromMinutes(1);
 
@@ -23,7 +23,7 @@ internal sealed class SequencerCluster(string directory, string protocol) : IAsy
     /// <summary>The server that most recently reported that it is the primary.</summary>
     public int Primary { get; private set; }
 
-    public int CheckedIds => _ids.Count;
+    public int CheckedIdCount => _ids.Count;
 
     private string ConfigFile => Path.Combine(directory, "config.json");
 
@@ -31,7 +31,7 @@ internal sealed class SequencerCluster(string directory, string protocol) : IAsy
     {
         Directory.CreateDirectory(directory);
         await File.WriteAllTextAsync(ConfigFile, $$"""{"PORT_START_RANGE": {{_firstPort}}}""", stop);
-        await Task.WhenAll(Enumerable.Range(1, Servers).Select(server => StartServerAsync(server, stop)));
+        await Task.WhenAll(Enumerable.Range(1, ServerCount).Select(server => StartServerAsync(server, stop)));
     }
 
     public async Task StartServerAsync(int server, CancellationToken stop)
@@ -41,9 +41,9 @@ internal sealed class SequencerCluster(string directory, string protocol) : IAsy
         _processes[server] = ChildProcess.Start(
             ["classic", "primary", "server", $"{server}", .. options],
             OnLine,
-            prepare: environment => ChildRuntime.Set(environment, Servers)
+            configureEnvironment: environment => ChildRuntimeSettings.Apply(environment, ServerCount)
         );
-        if (await Task.WhenAny(ready.Task, _processes[server].Ended, Task.Delay(StartTimeout, stop)) != ready.Task)
+        if (await Task.WhenAny(ready.Task, _processes[server].Exited, Task.Delay(StartTimeout, stop)) != ready.Task)
         {
             stop.ThrowIfCancellationRequested();
             throw new CommandException($"Server {server} did not become ready.");
@@ -74,7 +74,7 @@ internal sealed class SequencerCluster(string directory, string protocol) : IAsy
     public async Task GetIdAsync(int server, CancellationToken stop)
     {
         var address = new Uri($"http://127.0.0.1:{_firstPort + ClientPortOffset + server - 1}/RPC2");
-        using var call = new StringContent(GetIdCall, Encoding.UTF8, "text/xml");
+        using var call = new StringContent(GetIdRequestXml, Encoding.UTF8, "text/xml");
         using var response = await _http.PostAsync(address, call, stop);
         var body = XElement.Parse(await response.Content.ReadAsStringAsync(stop));
         var result = body.Element("params") ?? throw new CommandException($"Server {server} failed: {body.Value}");
@@ -98,5 +98,5 @@ internal sealed class SequencerCluster(string directory, string protocol) : IAsy
     }
 
     /// <summary>Finds a free range that covers the internal ports and the client ports above them.</summary>
-    private static int FindPorts() => LocalPorts.FindFree(ClientPortOffset + Servers);
+    private static int FindPorts() => LocalPorts.FindFreePorts(ClientPortOffset + ServerCount);
 }

@@ -8,7 +8,7 @@ namespace Ordo.Chord.Simulator.Charts;
 internal readonly record struct ChartPoint(double X, double Y, double? Low = null, double? High = null);
 
 /// <summary>What a line means, and so how it is drawn.</summary>
-internal enum LineKind
+internal enum ChartLineKind
 {
     /// <summary>What was measured: a line with marks.</summary>
     Measured,
@@ -21,7 +21,7 @@ internal enum LineKind
 /// <param name="Name">What the legend calls it.</param>
 /// <param name="Kind">What it means.</param>
 /// <param name="Points">Its points, from left to right.</param>
-internal sealed record ChartLine(string Name, LineKind Kind, IReadOnlyList<ChartPoint> Points);
+internal sealed record ChartLine(string Name, ChartLineKind Kind, IReadOnlyList<ChartPoint> Points);
 
 /// <summary>A value on an axis that is written out.</summary>
 internal readonly record struct AxisTick(double Value, string Text);
@@ -41,29 +41,29 @@ internal sealed record ChartAxis(string Label, double Min, double Max, IReadOnly
 
     /// <summary>An axis from 0 that reaches over a value in round steps.</summary>
     /// <param name="label">What it shows.</param>
-    /// <param name="reach">The largest value that is to be on it; above 0.</param>
+    /// <param name="maxValue">The largest value that is to be on it; above 0.</param>
     /// <param name="unit">What is written behind each number.</param>
     /// <param name="scale">What a value is multiplied with before it is written: 100 for per cent.</param>
-    public static ChartAxis FromZero(string label, double reach, string unit = "", double scale = 1)
+    public static ChartAxis FromZero(string label, double maxValue, string unit = "", double scale = 1)
     {
-        var step = RoundStep(reach * scale) / scale;
-        var steps = (int)Math.Ceiling((reach / step) - 1e-9);
+        var step = ComputeTickStep(maxValue * scale) / scale;
+        var steps = (int)Math.Ceiling((maxValue / step) - 1e-9);
         var ticks = new AxisTick[steps + 1];
         for (var i = 0; i < ticks.Length; i++)
         {
-            ticks[i] = new AxisTick(i * step, Numbers.Short(i * step * scale) + unit);
+            ticks[i] = new AxisTick(i * step, NumberText.FormatCompact(i * step * scale) + unit);
         }
 
         return new ChartAxis(label, 0, steps * step, ticks);
     }
 
     /// <summary>The smallest of 1, 2 and 5 times a power of ten that takes few enough steps.</summary>
-    private static double RoundStep(double reach)
+    private static double ComputeTickStep(double maxValue)
     {
-        var power = Math.Pow(10, Math.Floor(Math.Log10(reach / MaxTicks)));
+        var power = Math.Pow(10, Math.Floor(Math.Log10(maxValue / MaxTicks)));
         foreach (var factor in (ReadOnlySpan<double>)[1, 2, 5])
         {
-            if (reach / (factor * power) <= MaxTicks)
+            if (maxValue / (factor * power) <= MaxTicks)
             {
                 return factor * power;
             }

@@ -8,32 +8,32 @@ namespace Ordo.Chord.Simulator;
 /// <summary>The run of one seed: a ring, clients, faults, and in the end everything is looked at.</summary>
 internal sealed class ChurnRun
 {
-    private static readonly TimeSpan SettleLimit = TimeSpan.FromSeconds(120);
-    private static readonly TimeSpan Step = TimeSpan.FromMilliseconds(250);
-    private static readonly IRingCheck[] Checks =
+    private static readonly TimeSpan ConvergenceTimeout = TimeSpan.FromSeconds(120);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
+    private static readonly IRingChecker[] Checkers =
     [
-        new OneRing(),
-        new OrderedSuccessorLists(),
-        new KeysOnTheirHolders(),
+        new SingleRingChecker(),
+        new SuccessorListChecker(),
+        new ReplicaPlacementChecker(),
     ];
 
-    private readonly World _world;
-    private readonly Faults _faults;
-    private readonly History _history = new();
-    private readonly List<Client> _clients = [];
+    private readonly ChordSimulationWorld _world;
+    private readonly ChurnFaultInjector _faults;
+    private readonly OperationHistory _history = new();
+    private readonly List<ChurnClient> _clients = [];
     private readonly SeededRandom _random;
 
     private ChurnRun(ulong seed, ChurnProfile profile, TextWriter? trace)
     {
         Seed = seed;
         Profile = profile;
-        _world = new World(seed, Profile.Options, Profile.Network, trace);
-        _faults = new Faults(_world, Profile);
-        _random = new SeededRandom(_world.Random.NextBits());
-        var keys = new HotKeys();
-        for (var i = 0; i < Profile.Clients; i++)
+        _world = new ChordSimulationWorld(seed, Profile.Options, Profile.Network, trace);
+        _faults = new ChurnFaultInjector(_world, Profile);
+        _random = new SeededRandom(_world.Random.NextUInt64());
+        var keys = new KeyPicker();
+        for (var i = 0; i < Profile.ClientCount; i++)
         {
-            _clients.Add(new Client(_world, _history, keys, i));
+            _clients.Add(new ChurnClient(_world, _history, keys, i));
         }
     }
 
@@ -44,36 +44,36 @@ internal sealed class ChurnRun
     public ChurnProfile Profile { get; }
 
     /// <summary>The promise that was broken; null when all were kept.</summary>
-    public Violation? Violation { get; private set; }
+    public InvariantViolationException? Violation { get; private set; }
 
     /// <summary>How often each kind of fault happened.</summary>
-    public IReadOnlyDictionary<string, long> Faults => _faults.Totals;
+    public IReadOnlyDictionary<string, long> FaultCounts => _faults.Counts;
 
     /// <summary>How many operations clients began.</summary>
-    public long Operations => _history.Count;
+    public long OperationCount => _history.Count;
 
     /// <summary>How many of them have no certain end.</summary>
-    public long Uncertain { get; private set; }
+    public long UnknownOutcomeCount { get; private set; }
 
     /// <summary>How many keys have a history that is too hard to check.</summary>
-    public long Unchecked { get; private set; }
+    public long UncheckedKeyCount { get; private set; }
 
     /// <summary>How much time passed in the world.</summary>
-    public TimeSpan Simulated => _world.Now - default(Instant);
+    public TimeSpan SimulatedTime => _world.Now - default(Instant);
 
     /// <summary>How many events ran: equal for equal runs.</summary>
-    public long Events => _world.Events.Executed;
+    public long EventCount => _world.Events.ExecutedCount;
 
     /// <summary>How many messages were sent.</summary>
-    public long Messages => _world.Network.Sent;
+    public long MessageCount => _world.Network.SentCount;
 
     /// <summary>Where and why it failed, in one line.</summary>
-    public string Failure =>
-        $"seed {Seed} ({Profile.About}) at {Simulated.TotalSeconds:F6} s, event {Events}: {Violation!.Message}";
+    public string FailureMessage =>
+        $"seed {Seed} ({Profile.Summary}) at {SimulatedTime.TotalSeconds:F6} s, event {EventCount}: {Violation!.Message}";
 
     /// <summary>Runs a seed.</summary>
     public static ChurnRun Run(ulong seed, ChurnMode? mode = null, TextWriter? trace = null) =>
-        Run(seed, ChurnProfile.Draw(seed, mode), trace);
+        Run(seed, ChurnProfile.CreateRandom(seed, mode), trace);
 
     /// <summary>Runs a seed with a given profile.</summary>
     public static ChurnRun Run(ulong seed, ChurnProfile profile, TextWriter? trace = null)
@@ -83,15 +83,15 @@ internal sealed class ChurnRun
         {
             run.Run();
         }
-        catch (Violation broken)
+        catch (InvariantViolationException violation)
         {
-            run.Violation = broken;
+            run.Violation = violation;
         }
 #pragma warning disable CA1031 // Whatever a node throws that nobody expects is a finding too, and the run tells where it was.
-        catch (Exception unexpected)
+        catch (Exception exception)
 #pragma warning restore CA1031
         {
-            run.Violation = new Violation("NodesStand", unexpected.ToString(), unexpected);
+            run.Violation = new InvariantViolationException("NodesStand", exception.ToString(), exception);
         }
 
         trace?.WriteLine(run.Violation?.Message ?? "every promise was kept");
@@ -100,90 +100,95 @@ internal sealed class ChurnRun
 
     private void Run()
     {
-        _faults.Begin();
-        _world.Run(TimeSpan.FromSeconds(2));
+        _faults.CreateInitialRing();
+        _world.RunFor(TimeSpan.FromSeconds(2));
         foreach (var client in _clients)
         {
             client.Start();
         }
 
-        SettleTopology();
-        for (var i = 0; i < Profile.Steps; i++)
+        WaitForTopologyConvergence();
+        for (var i = 0; i < Profile.FaultCount; i++)
         {
-            var isRested = i == 0 || _faults.NeedsRest || _random.Chance(0.5);
-            if (isRested && !_faults.NeedsRest)
+            var isConverged = i == 0 || _faults.RequiresConvergence || _random.NextBool(0.5);
+            if (isConverged && !_faults.RequiresConvergence)
             {
-                SettleTopology();
+                WaitForTopologyConvergence();
             }
 
-            _faults.Next(isRested);
-            _world.Run(_random.Between(TimeSpan.FromMilliseconds(50), TimeSpan.FromSeconds(5)));
-            if (_faults.NeedsRest)
+            _faults.InjectNextFault(isConverged);
+            _world.RunFor(_random.NextInRange(TimeSpan.FromMilliseconds(50), TimeSpan.FromSeconds(5)));
+            if (_faults.RequiresConvergence)
             {
-                _world.Run(_random.Between(TimeSpan.Zero, TimeSpan.FromSeconds(20)));
-                _faults.End();
-                SettleTopology();
+                _world.RunFor(_random.NextInRange(TimeSpan.Zero, TimeSpan.FromSeconds(20)));
+                _faults.ClearFaults();
+                WaitForTopologyConvergence();
             }
         }
 
         // This fault comes last because it often leaves a single host, on which further faults would test little.
-        if (_random.Chance(0.5))
+        if (_random.NextBool(0.5))
         {
-            SettleTopology();
-            _faults.LeaveRightAfterJoin();
-            _world.Run(TimeSpan.FromSeconds(3));
+            WaitForTopologyConvergence();
+            _faults.LeaveImmediatelyAfterJoin();
+            _world.RunFor(TimeSpan.FromSeconds(3));
         }
 
-        _faults.End();
-        _faults.CountMessages();
+        _faults.ClearFaults();
+        _faults.CountNetworkFaults();
         StopClients();
-        _world.Network.Profile = _world.Network.Profile with { Loss = 0, Slow = 0 };
-        Settle(Checks);
-        var final = ReadAll();
-        LookupsFindOwners.Check(_world, _random, 10);
-        CheckHistory(final);
+        _world.Network.Profile = _world.Network.Profile with { LossChance = 0, LatencySpikeChance = 0 };
+        WaitForConvergence(Checkers);
+        var finalTexts = ReadAllKeys();
+        LookupChecker.Check(_world, _random, 10);
+        CheckHistory(finalTexts);
     }
 
     /// <summary>Waits until the ring is whole and every owner has heard all others: the next fault may come.</summary>
-    private void SettleTopology() => Settle(Checks.AsSpan(0, Profile.Network.Loss > 0 ? 0 : 2).ToArray());
+    private void WaitForTopologyConvergence() =>
+        WaitForConvergence(Checkers.AsSpan(0, Profile.Network.LossChance > 0 ? 0 : 2).ToArray());
 
-    private void Settle(IRingCheck[] checks)
+    private void WaitForConvergence(IRingChecker[] checkers)
     {
-        _faults.JoinAgain();
-        string? problem = null;
-        var isSettled = _world.RunUntil(() => (problem = Problem(checks)) is null, SettleLimit, Step);
-        if (!isSettled)
+        _faults.RetryPendingJoins();
+        string? error = null;
+        var isConverged = _world.RunUntil(
+            () => (error = ValidateRing(checkers)) is null,
+            ConvergenceTimeout,
+            PollInterval
+        );
+        if (!isConverged)
         {
-            throw new Violation("Settles", $"not after {SettleLimit.TotalSeconds} s: {problem}");
+            throw new InvariantViolationException("Settles", $"not after {ConvergenceTimeout.TotalSeconds} s: {error}");
         }
 
-        if (checks.Length == 0)
+        if (checkers.Length == 0)
         {
-            _world.Run(TimeSpan.FromSeconds(20));
+            _world.RunFor(TimeSpan.FromSeconds(20));
         }
     }
 
-    private string? Problem(IRingCheck[] checks)
+    private string? ValidateRing(IRingChecker[] checkers)
     {
-        var ring = new RingView(_world);
-        foreach (var node in _world.Nodes())
+        var ring = new GlobalRingState(_world);
+        foreach (var node in _world.GetNodes())
         {
-            if (!node.IsOnRing && node.Machine.Standing == Standing.Joining)
+            if (!node.IsOnRing && node.Machine.State == NodeState.Joining)
             {
-                return $"{node.Self} is still joining: {node.Machine.JoinProblem}";
+                return $"{node.Self} is still joining: {node.Machine.JoinError}";
             }
 
-            if (node.IsOnRing && node.Machine.Standing == Standing.Leaving)
+            if (node.IsOnRing && node.Machine.State == NodeState.Leaving)
             {
                 return $"{node.Self} is still leaving";
             }
         }
 
-        foreach (var check in checks)
+        foreach (var checker in checkers)
         {
-            if (check.Problem(ring) is { } problem)
+            if (checker.Validate(ring) is { } error)
             {
-                return $"{check.GetType().Name}: {problem}";
+                return $"{checker.GetType().Name}: {error}";
             }
         }
 
@@ -197,60 +202,60 @@ internal sealed class ChurnRun
             client.IsStopped = true;
         }
 
-        _world.Run(TimeSpan.FromSeconds(13));
+        _world.RunFor(TimeSpan.FromSeconds(13));
     }
 
     /// <summary>
     /// Reads every key through any node. Whatever a client does now in the settled ring has a clear answer.
     /// </summary>
-    private Dictionary<string, string?> ReadAll()
+    private Dictionary<string, string?> ReadAllKeys()
     {
-        var final = new Dictionary<string, string?>();
-        var ring = new RingView(_world);
-        var open = 0;
-        foreach (var key in _history.Keys.Keys.ToArray())
+        var finalTexts = new Dictionary<string, string?>();
+        var ring = new GlobalRingState(_world);
+        var pendingCount = 0;
+        foreach (var key in _history.OperationsByKey.Keys.ToArray())
         {
-            open++;
+            pendingCount++;
             var read = new KeyOperation(OperationKind.Get, null, _world.Now);
             _history.Add(key, read);
-            ring.At(_random.Below(ring.Nodes.Count))
+            ring.GetNodeAt(_random.Next(ring.Nodes.Count))
                 .Submit(OperationKind.Get, key, null, outcome =>
                 {
-                    open--;
-                    read.Finish(_world.Now, outcome.Kind, outcome.Text);
-                    final[key] = outcome.Text;
-                    if (outcome.Kind is not (OutcomeKind.Done or OutcomeKind.Absent))
+                    pendingCount--;
+                    read.Complete(_world.Now, outcome.Kind, outcome.Text);
+                    finalTexts[key] = outcome.Text;
+                    if (outcome.Kind is not (OutcomeKind.Success or OutcomeKind.NotFound))
                     {
-                        throw new Violation("AnswersWhenSettled", $"'{key}': {outcome}");
+                        throw new InvariantViolationException("AnswersWhenSettled", $"'{key}': {outcome}");
                     }
                 });
         }
 
-        if (!_world.RunUntil(() => open == 0, TimeSpan.FromSeconds(20), Step))
+        if (!_world.RunUntil(() => pendingCount == 0, TimeSpan.FromSeconds(20), PollInterval))
         {
-            throw new Violation("AnswersWhenSettled", $"{open} reads have no end");
+            throw new InvariantViolationException("AnswersWhenSettled", $"{pendingCount} reads have no end");
         }
 
-        return final;
+        return finalTexts;
     }
 
-    private void CheckHistory(Dictionary<string, string?> final)
+    private void CheckHistory(Dictionary<string, string?> finalTexts)
     {
-        foreach (var operations in _history.Keys.Values)
+        foreach (var operations in _history.OperationsByKey.Values)
         {
             foreach (var operation in operations)
             {
-                Uncertain += operation.IsCertain ? 0 : 1;
+                UnknownOutcomeCount += operation.IsOutcomeKnown ? 0 : 1;
             }
         }
 
-        if (Profile.Mode == ChurnMode.Split)
+        if (Profile.Mode == ChurnMode.Partitioned)
         {
-            NothingReturns.Check(_history, _faults.FirstSplit, final);
+            PartitionSafetyChecker.Check(_history, _faults.FirstPartitionAt, finalTexts);
         }
         else
         {
-            Unchecked = LinearizableKeys.Check(_history);
+            UncheckedKeyCount = KeyLinearizabilityChecker.Check(_history);
         }
     }
 }

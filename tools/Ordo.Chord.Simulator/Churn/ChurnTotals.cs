@@ -5,46 +5,46 @@ namespace Ordo.Chord.Simulator;
 /// <summary>What all seeds of a run did together.</summary>
 internal sealed class ChurnTotals
 {
-    private readonly SortedDictionary<string, long> _faults = new(StringComparer.Ordinal);
-    private int _seeds;
-    private long _operations;
-    private long _uncertain;
-    private long _unchecked;
-    private long _messages;
-    private TimeSpan _simulated;
+    private readonly SortedDictionary<string, long> _faultCounts = new(StringComparer.Ordinal);
+    private int _seedCount;
+    private long _operationCount;
+    private long _unknownOutcomeCount;
+    private long _uncheckedKeyCount;
+    private long _messageCount;
+    private TimeSpan _simulatedTime;
 
     public ChurnTotals()
     {
-        foreach (var kind in Faults.Kinds)
+        foreach (var kind in ChurnFaultInjector.Kinds)
         {
-            _faults[kind] = 0;
+            _faultCounts[kind] = 0;
         }
     }
 
     /// <summary>How many seeds broke a promise.</summary>
-    public int Failed { get; private set; }
+    public int FailedCount { get; private set; }
 
     /// <summary>Takes the result of a seed.</summary>
     public void Add(ChurnRun run)
     {
-        _seeds++;
-        Failed += run.Violation is null ? 0 : 1;
-        _operations += run.Operations;
-        _uncertain += run.Uncertain;
-        _unchecked += run.Unchecked;
-        _messages += run.Messages;
-        _simulated += run.Simulated;
-        foreach (var (kind, count) in run.Faults)
+        _seedCount++;
+        FailedCount += run.Violation is null ? 0 : 1;
+        _operationCount += run.OperationCount;
+        _unknownOutcomeCount += run.UnknownOutcomeCount;
+        _uncheckedKeyCount += run.UncheckedKeyCount;
+        _messageCount += run.MessageCount;
+        _simulatedTime += run.SimulatedTime;
+        foreach (var (kind, count) in run.FaultCounts)
         {
-            _faults[kind] += count;
+            _faultCounts[kind] += count;
         }
     }
 
     /// <summary>The kinds of faults that never happened.</summary>
-    public List<string> Missing()
+    public List<string> GetMissingFaultKinds()
     {
         var missing = new List<string>();
-        foreach (var (kind, count) in _faults)
+        foreach (var (kind, count) in _faultCounts)
         {
             if (count == 0)
             {
@@ -56,13 +56,13 @@ internal sealed class ChurnTotals
     }
 
     /// <summary>The totals for people.</summary>
-    public IEnumerable<string> Lines()
+    public IEnumerable<string> FormatReport()
     {
         yield return string.Create(
             CultureInfo.InvariantCulture,
-            $"{_seeds} seeds, {Failed} failed; {_simulated.TotalHours:F2} h simulated, {_messages} messages, {_operations} operations, {_uncertain} of them without a certain end, {_unchecked} keys too hard to check"
+            $"{_seedCount} seeds, {FailedCount} failed; {_simulatedTime.TotalHours:F2} h simulated, {_messageCount} messages, {_operationCount} operations, {_unknownOutcomeCount} of them without a certain end, {_uncheckedKeyCount} keys too hard to check"
         );
-        foreach (var (kind, count) in _faults)
+        foreach (var (kind, count) in _faultCounts)
         {
             yield return $"  {kind}: {count}";
         }

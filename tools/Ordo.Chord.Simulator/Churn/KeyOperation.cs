@@ -6,34 +6,35 @@ namespace Ordo.Chord.Simulator;
 /// <summary>One operation of a client on one key: what it wanted, when, and what it was told.</summary>
 /// <param name="kind">What was wanted.</param>
 /// <param name="text">The text to be saved; no two operations have the same.</param>
-/// <param name="begin">When it was submitted.</param>
-internal sealed class KeyOperation(OperationKind kind, string? text, Instant begin)
+/// <param name="startedAt">When it was submitted.</param>
+internal sealed class KeyOperation(OperationKind kind, string? text, Instant startedAt)
 {
     public OperationKind Kind => kind;
 
     public string? Text => text;
 
-    public Instant Begin => begin;
+    public Instant StartedAt => startedAt;
 
     /// <summary>When the client was told; never, while it was not.</summary>
-    public Instant End { get; private set; } = Instant.Forever;
+    public Instant CompletedAt { get; private set; } = Instant.DistantFuture;
 
     /// <summary>What it was told.</summary>
     public OutcomeKind Outcome { get; private set; } = OutcomeKind.Unknown;
 
     /// <summary>The text it was told, for a read of the text.</summary>
-    public string? Told { get; private set; }
+    public string? ReturnedText { get; private set; }
 
     /// <summary>Whether it may change the key.</summary>
-    public bool IsWrite => kind is OperationKind.Save or OperationKind.Put or OperationKind.Remove;
+    public bool IsWrite => kind is OperationKind.PutIfAbsent or OperationKind.Put or OperationKind.Remove;
 
     /// <summary>Whether the client knows how it ended.</summary>
-    public bool IsCertain => End != Instant.Forever && Outcome != OutcomeKind.Unknown;
+    public bool IsOutcomeKnown => CompletedAt != Instant.DistantFuture && Outcome != OutcomeKind.Unknown;
 
     /// <summary>The client is told.</summary>
-    public void Finish(Instant at, OutcomeKind outcome, string? told) => (End, Outcome, Told) = (at, outcome, told);
+    public void Complete(Instant completedAt, OutcomeKind outcome, string? returnedText) =>
+        (CompletedAt, Outcome, ReturnedText) = (completedAt, outcome, returnedText);
 
     /// <inheritdoc/>
     public override string ToString() =>
-        $"{kind} {text} [{begin} … {(End == Instant.Forever ? "" : End)}] {(End == Instant.Forever ? "" : Outcome)} {Told}";
+        $"{kind} {text} [{startedAt} … {(CompletedAt == Instant.DistantFuture ? "" : CompletedAt)}] {(CompletedAt == Instant.DistantFuture ? "" : Outcome)} {ReturnedText}";
 }

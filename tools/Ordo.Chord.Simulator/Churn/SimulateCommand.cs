@@ -9,18 +9,18 @@ namespace Ordo.Chord.Simulator;
 /// </summary>
 internal static class SimulateCommand
 {
-    private const int DefaultSeeds = 100;
+    private const int DefaultSeedCount = 100;
 
     /// <summary>From so many seeds on each kind of fault must have happened.</summary>
-    private const int SeedsForAllKinds = 60;
+    private const int MinSeedsForCoverageCheck = 60;
 
     /// <summary>
     /// Runs the command. 0: every promise was kept; 1: one was broken; 2: the command line cannot be read.
     /// </summary>
     public static int Run(ReadOnlySpan<string> args, TextWriter output)
     {
-        int? seeds = null;
-        ulong? first = null;
+        int? seedCount = null;
+        ulong? firstSeed = null;
         ChurnMode? mode = null;
         var onlyDepartures = false;
         for (var i = 0; i < args.Length; i++)
@@ -29,13 +29,13 @@ internal static class SimulateCommand
             switch (args[i])
             {
                 case "--seeds" when int.TryParse(value, CultureInfo.InvariantCulture, out var number) && number > 0:
-                    (seeds, i) = (number, i + 1);
+                    (seedCount, i) = (number, i + 1);
                     break;
                 case "--seed" when ulong.TryParse(value, CultureInfo.InvariantCulture, out var number):
-                    (first, i) = (number, i + 1);
+                    (firstSeed, i) = (number, i + 1);
                     break;
-                case "--mode" when Enum.TryParse<ChurnMode>(value, ignoreCase: true, out var named):
-                    (mode, i) = (named, i + 1);
+                case "--mode" when Enum.TryParse<ChurnMode>(value, ignoreCase: true, out var parsedMode):
+                    (mode, i) = (parsedMode, i + 1);
                     break;
                 case "--departures":
                     onlyDepartures = true;
@@ -48,30 +48,30 @@ internal static class SimulateCommand
             }
         }
 
-        if (seeds is null && first is { } seed)
+        if (seedCount is null && firstSeed is { } seed)
         {
             return onlyDepartures ? RunDepartures(seed, 1, output, trace: output) : Replay(seed, mode, output);
         }
 
-        first ??= (ulong)RandomNumberGenerator.GetInt32(1, int.MaxValue);
-        seeds ??= DefaultSeeds;
+        firstSeed ??= (ulong)RandomNumberGenerator.GetInt32(1, int.MaxValue);
+        seedCount ??= DefaultSeedCount;
         return onlyDepartures
-            ? RunDepartures(first.Value, seeds.Value, output, trace: null)
-            : RunAll(first.Value, seeds.Value, mode, output);
+            ? RunDepartures(firstSeed.Value, seedCount.Value, output, trace: null)
+            : RunSeeds(firstSeed.Value, seedCount.Value, mode, output);
     }
 
-    private static int RunDepartures(ulong first, int seeds, TextWriter output, TextWriter? trace)
+    private static int RunDepartures(ulong firstSeed, int seedCount, TextWriter output, TextWriter? trace)
     {
-        output.WriteLine($"seeds {first} to {first + (ulong)seeds - 1}");
+        output.WriteLine($"seeds {firstSeed} to {firstSeed + (ulong)seedCount - 1}");
         var failed = 0;
-        var reported = 0;
-        for (var seed = first; seed < first + (ulong)seeds; seed++)
+        var failedHandoverCount = 0;
+        for (var seed = firstSeed; seed < firstSeed + (ulong)seedCount; seed++)
         {
             try
             {
-                reported += MassDeparture.Run(seed, trace) ? 0 : 1;
+                failedHandoverCount += MassDepartureScenario.Run(seed, trace) ? 0 : 1;
             }
-            catch (Violation violation)
+            catch (InvariantViolationException violation)
             {
                 failed++;
                 output.WriteLine($"FAILED seed {seed}: {violation.Message}");
@@ -79,49 +79,51 @@ internal static class SimulateCommand
             }
         }
 
-        output.WriteLine($"{seeds} seeds, {failed} failed. In {reported} seeds, a node reported a failed handover.");
+        output.WriteLine(
+            $"{seedCount} seeds, {failed} failed. In {failedHandoverCount} seeds, a node reported a failed handover."
+        );
         return failed > 0 ? 1 : 0;
     }
 
     private static int Replay(ulong seed, ChurnMode? mode, TextWriter output)
     {
         var run = ChurnRun.Run(seed, mode, output);
-        Tell(run, mode, output);
+        ReportFailure(run, mode, output);
         return run.Violation is null ? 0 : 1;
     }
 
-    private static int RunAll(ulong first, int seeds, ChurnMode? mode, TextWriter output)
+    private static int RunSeeds(ulong firstSeed, int seedCount, ChurnMode? mode, TextWriter output)
     {
-        output.WriteLine($"seeds {first} to {first + (ulong)seeds - 1}");
+        output.WriteLine($"seeds {firstSeed} to {firstSeed + (ulong)seedCount - 1}");
         var totals = new ChurnTotals();
-        Parallel.For(0, seeds, number =>
+        Parallel.For(0, seedCount, number =>
         {
-            var run = ChurnRun.Run(first + (ulong)number, mode);
+            var run = ChurnRun.Run(firstSeed + (ulong)number, mode);
             lock (totals)
             {
                 totals.Add(run);
-                Tell(run, mode, output);
+                ReportFailure(run, mode, output);
             }
         });
-        foreach (var line in totals.Lines())
+        foreach (var line in totals.FormatReport())
         {
             output.WriteLine(line);
         }
 
-        var missing = seeds >= SeedsForAllKinds && mode is null ? totals.Missing() : [];
+        var missing = seedCount >= MinSeedsForCoverageCheck && mode is null ? totals.GetMissingFaultKinds() : [];
         foreach (var kind in missing)
         {
             output.WriteLine($"FAILED the fault '{kind}' never happened");
         }
 
-        return totals.Failed > 0 || missing.Count > 0 ? 1 : 0;
+        return totals.FailedCount > 0 || missing.Count > 0 ? 1 : 0;
     }
 
-    private static void Tell(ChurnRun run, ChurnMode? mode, TextWriter output)
+    private static void ReportFailure(ChurnRun run, ChurnMode? mode, TextWriter output)
     {
         if (run.Violation is not null)
         {
-            output.WriteLine($"FAILED {run.Failure}");
+            output.WriteLine($"FAILED {run.FailureMessage}");
             output.WriteLine(
                 $"  replay: ./test simulate chord --seed {run.Seed}{(mode is null ? "" : $" --mode {mode}")}"
             );

@@ -28,13 +28,13 @@ internal sealed class Distribution
     }
 
     /// <summary>The smallest number that at least this part (0 to 1) of all numbers do not exceed.</summary>
-    public int Percentile(double part)
+    public int Percentile(double fraction)
     {
-        long seen = 0;
+        long cumulativeCount = 0;
         foreach (var (value, count) in _counts)
         {
-            seen += count;
-            if (seen >= part * Count)
+            cumulativeCount += count;
+            if (cumulativeCount >= fraction * Count)
             {
                 return value;
             }

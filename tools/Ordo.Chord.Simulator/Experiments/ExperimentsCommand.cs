@@ -15,55 +15,63 @@ internal static class ExperimentsCommand
     private const string DefaultFolder = "systems/Ordo.Chord/docs";
 
     /// <summary>All experiments, in the order of the page.</summary>
-    public static IReadOnlyList<IExperiment> All { get; } =
-    [new PathLength(), new KeysPerNode(), new VirtualNodes(), new MassFailure(), new Churn(Churn.OfPaper)];
+    public static IReadOnlyList<IExperiment> AllExperiments { get; } =
+    [
+        new PathLengthExperiment(),
+        new KeysPerNodeExperiment(),
+        new VirtualNodesExperiment(),
+        new MassFailureExperiment(),
+        new ChurnExperiment(ChurnExperiment.DefaultRates),
+    ];
 
     /// <summary>Runs the command. 0: every bar holds; 1: one does not; 2: the command line cannot be read.</summary>
     public static int Run(string[] args)
     {
-        var (nodes, seed, folder) = (Scale.PaperNodes, 1UL, DefaultFolder);
+        var (nodes, seed, folder) = (ExperimentScale.PaperNodeCount, 1UL, DefaultFolder);
         for (var i = 0; i < args.Length; i += 2)
         {
             var value = i + 1 < args.Length ? args[i + 1] : "";
-            var isRead = args[i] switch
+            var isValid = args[i] switch
             {
                 "--nodes" => int.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out nodes)
-                    && nodes >= Scale.MinNodes,
+                    && nodes >= ExperimentScale.MinNodeCount,
                 "--seed" => ulong.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out seed),
                 "--out" => (folder = value).Length > 0,
                 _ => false,
             };
-            if (!isRead)
+            if (!isValid)
             {
                 Console.Error.WriteLine($"'{args[i]} {value}' is not understood: {Usage}");
                 return 2;
             }
         }
 
-        return Run(new Scale(nodes, seed, Console.Error), folder);
+        return Run(new ExperimentScale(nodes, seed, Console.Error), folder);
     }
 
-    private static int Run(Scale scale, string folder)
+    private static int Run(ExperimentScale scale, string folder)
     {
-        var watch = Stopwatch.StartNew();
-        var sections = new List<Section>();
-        foreach (var experiment in All)
+        var stopwatch = Stopwatch.StartNew();
+        var sections = new List<ReportSection>();
+        foreach (var experiment in AllExperiments)
         {
-            scale.Progress.WriteLine($"{experiment.Name} ({watch.Elapsed.TotalSeconds:F0} s)");
+            scale.Progress.WriteLine($"{experiment.Name} ({stopwatch.Elapsed.TotalSeconds:F0} s)");
             sections.Add(experiment.Run(scale));
         }
 
-        ScaleDocument.Write(folder, scale, sections);
+        ExperimentReport.Write(folder, scale, sections);
         using var process = Process.GetCurrentProcess();
         scale.Progress.WriteLine(
-            $"done in {watch.Elapsed.TotalSeconds:F0} s, {process.PeakWorkingSet64 >> 20} MiB at most"
+            $"done in {stopwatch.Elapsed.TotalSeconds:F0} s, {process.PeakWorkingSet64 >> 20} MiB at most"
         );
-        var bars = sections.SelectMany(static section => section.Bars).ToList();
-        foreach (var bar in bars)
+        var criteria = sections.SelectMany(static section => section.Criteria).ToList();
+        foreach (var criterion in criteria)
         {
-            Console.WriteLine($"{(bar.Holds ? "holds " : "MISSED")} {bar.What}: {bar.Ours} ({bar.Limit})");
+            Console.WriteLine(
+                $"{(criterion.IsMet ? "holds " : "MISSED")} {criterion.Description}: {criterion.Measured} ({criterion.Target})"
+            );
         }
 
-        return bars.TrueForAll(static bar => bar.Holds) ? 0 : 1;
+        return criteria.TrueForAll(static criterion => criterion.IsMet) ? 0 : 1;
     }
 }

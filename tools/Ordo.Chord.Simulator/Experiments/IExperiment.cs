@@ -1,19 +1,19 @@
 namespace Ordo.Chord.Simulator.Experiments;
 
 /// <summary>How large the experiments are, and where their chance comes from.</summary>
-/// <param name="Nodes">N: how many nodes the large rings have. 64 or more.</param>
+/// <param name="NodeCount">N: how many nodes the large rings have. 64 or more.</param>
 /// <param name="Seed">The seed.</param>
 /// <param name="Progress">Where it is told how far they are.</param>
-internal sealed record Scale(int Nodes, ulong Seed, TextWriter Progress)
+internal sealed record ExperimentScale(int NodeCount, ulong Seed, TextWriter Progress)
 {
     /// <summary>The smallest ring with enough nodes for what is measured.</summary>
-    public const int MinNodes = 64;
+    public const int MinNodeCount = 64;
 
     /// <summary>What the paper's figures are made with.</summary>
-    public const int PaperNodes = 10_000;
+    public const int PaperNodeCount = 10_000;
 
     /// <summary>A number of lookups or keys, fewer for smaller rings.</summary>
-    public int Share(int ofPaper) => Math.Max(1, (int)((long)ofPaper * Nodes / PaperNodes));
+    public int ScaleCount(int fullCount) => Math.Max(1, (int)((long)fullCount * NodeCount / PaperNodeCount));
 }
 
 /// <summary>One question that is put to rings of many nodes.</summary>
@@ -23,5 +23,5 @@ internal interface IExperiment
     string Name { get; }
 
     /// <summary>Runs it.</summary>
-    Section Run(Scale scale);
+    ReportSection Run(ExperimentScale scale);
 }

@@ -9,11 +9,11 @@ namespace Ordo.Chord.Simulator.Experiments;
 /// </summary>
 internal sealed class KeyPlacement
 {
-    private readonly RingId[] _places;
-    private readonly int[] _owners;
-    private readonly int[] _keys;
-    private readonly string _name;
-    private int _placed;
+    private readonly RingId[] _nodeIds;
+    private readonly int[] _hostIndexes;
+    private readonly int[] _keyCounts;
+    private readonly string _namePrefix;
+    private int _totalKeyCount;
 
     /// <summary>A ring of many processes without keys.</summary>
     /// <param name="hosts">How many processes.</param>
@@ -21,38 +21,41 @@ internal sealed class KeyPlacement
     /// <param name="run">Another number gives other addresses and keys.</param>
     public KeyPlacement(int hosts, int virtualNodes, ulong run)
     {
-        _name = string.Create(CultureInfo.InvariantCulture, $"{run}/");
-        _keys = new int[hosts];
-        _places = new RingId[hosts * virtualNodes];
-        _owners = new int[_places.Length];
-        for (var i = 0; i < _places.Length; i++)
+        _namePrefix = string.Create(CultureInfo.InvariantCulture, $"{run}/");
+        _keyCounts = new int[hosts];
+        _nodeIds = new RingId[hosts * virtualNodes];
+        _hostIndexes = new int[_nodeIds.Length];
+        for (var i = 0; i < _nodeIds.Length; i++)
         {
-            _owners[i] = i / virtualNodes;
-            _places[i] = RingSpace.Sha1.PlaceOfNode(_name + World.AddressOf(_owners[i]), i % virtualNodes);
+            _hostIndexes[i] = i / virtualNodes;
+            _nodeIds[i] = IdSpace.Sha1.HashNodeAddress(
+                _namePrefix + ChordSimulationWorld.GetHostAddress(_hostIndexes[i]),
+                i % virtualNodes
+            );
         }
 
-        Array.Sort(_places, _owners);
+        Array.Sort(_nodeIds, _hostIndexes);
     }
 
     /// <summary>Gives keys to the processes until there are so many.</summary>
-    public void PlaceUpTo(int keys)
+    public void AddKeysUpTo(int keyCount)
     {
-        for (; _placed < keys; _placed++)
+        for (; _totalKeyCount < keyCount; _totalKeyCount++)
         {
-            var at = Array.BinarySearch(
-                _places,
-                RingSpace.Sha1.PlaceOf(string.Create(CultureInfo.InvariantCulture, $"{_name}key {_placed}"))
+            var index = Array.BinarySearch(
+                _nodeIds,
+                IdSpace.Sha1.HashKey(string.Create(CultureInfo.InvariantCulture, $"{_namePrefix}key {_totalKeyCount}"))
             );
-            _keys[_owners[(at < 0 ? ~at : at) % _places.Length]]++;
+            _keyCounts[_hostIndexes[(index < 0 ? ~index : index) % _nodeIds.Length]]++;
         }
     }
 
     /// <summary>Adds the number of keys of each process.</summary>
-    public void AddTo(Distribution keysPerHost)
+    public void AddKeyCountsTo(Distribution keysPerHost)
     {
-        foreach (var keys in _keys)
+        foreach (var keyCount in _keyCounts)
         {
-            keysPerHost.Add(keys);
+            keysPerHost.Add(keyCount);
         }
     }
 }

@@ -10,17 +10,17 @@ internal sealed record NetworkProfile
     public TimeSpan MaxLatency { get; init; } = TimeSpan.FromMilliseconds(5);
 
     /// <summary>How likely a message is lost, 0 to 1.</summary>
-    public double Loss { get; init; }
+    public double LossChance { get; init; }
 
     /// <summary>How likely a message is a slow one, 0 to 1.</summary>
-    public double Slow { get; init; }
+    public double LatencySpikeChance { get; init; }
 
     /// <summary>The longest time on the way of a slow message.</summary>
-    public TimeSpan SlowLatency { get; init; } = TimeSpan.FromSeconds(1);
+    public TimeSpan MaxSpikeLatency { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>
     /// Whether messages from one host to another arrive in the order in which they were sent. It costs memory for each
     /// pair of hosts that talk.
     /// </summary>
-    public bool KeepsOrder { get; init; } = true;
+    public bool PreservesOrder { get; init; } = true;
 }

@@ -5,13 +5,13 @@ using Ordo.StateMachine;
 namespace Ordo.Simulation;
 
 /// <summary>How an attempt ended, as its client sees it.</summary>
-internal enum Ending
+internal enum AttemptOutcome
 {
     /// <summary>There is a result.</summary>
-    Answered,
+    Completed,
 
     /// <summary>It has no effect and never will.</summary>
-    NotDone,
+    Unavailable,
 
     /// <summary>It may take effect, now or later.</summary>
     Unknown,
@@ -19,51 +19,51 @@ internal enum Ending
 
 /// <summary>One try of a command.</summary>
 internal sealed class CommandAttempt(
-    World world,
-    Host target,
+    SimulationWorld world,
+    SimulatedHost target,
     Command command,
-    SessionPlace? session,
-    Action<CommandAttempt, Ending, CommandResult> ended,
+    SessionRequestId? session,
+    Action<CommandAttempt, AttemptOutcome, CommandResult> onCompleted,
     Principal principal = default
-) : Attempt(world, target), ICommandCaller
+) : RequestAttempt(world, target), ICommandCallback
 {
     public Command Command => command;
 
-    protected override int Level => command.Level;
+    protected override int RequiredFeatureLevel => command.RequiredFeatureLevel;
 
-    public void Done(in CommandResult result)
+    public void OnCompleted(in CommandResult result)
     {
-        var kept = result;
-        AfterTravel(() => End(Ending.Answered, kept));
+        var resultCopy = result;
+        CompleteAfterNetworkDelay(() => Finish(AttemptOutcome.Completed, resultCopy));
     }
 
-    public void Failed(in Failure failure)
+    public void OnFailed(in Failure failure)
     {
-        var ending = failure.Kind == FailureKind.NotDone ? Ending.NotDone : Ending.Unknown;
-        AfterTravel(() => End(ending, default));
+        var outcome = failure.Kind == FailureKind.Unavailable ? AttemptOutcome.Unavailable : AttemptOutcome.Unknown;
+        CompleteAfterNetworkDelay(() => Finish(outcome, default));
     }
 
-    protected override MemberInput Input(Instant deadline) =>
+    protected override MemberInput CreateInput(Instant deadline) =>
         new SubmitInput(this, command, session, deadline, principal);
 
-    protected override void Refused() => End(Ending.NotDone, default);
+    protected override void OnConnectionRefused() => Finish(AttemptOutcome.Unavailable, default);
 
-    protected override void TimedOut() => End(Ending.Unknown, default);
+    protected override void OnTimedOut() => Finish(AttemptOutcome.Unknown, default);
 
-    private void End(Ending ending, in CommandResult result)
+    private void Finish(AttemptOutcome outcome, in CommandResult result)
     {
         var counters = World.Counters;
         counters.Commands++;
-        World.LastAnswer = ending == Ending.Answered ? World.Events.Now : World.LastAnswer;
-        counters.CommandsAnswered += ending == Ending.Answered ? 1 : 0;
-        counters.CommandsNotDone += ending == Ending.NotDone ? 1 : 0;
-        counters.CommandsUnknown += ending == Ending.Unknown ? 1 : 0;
-        counters.TopicsFull += result.Status == CommandStatus.MessagesFull ? 1 : 0;
-        counters.Repeated += result.Repeated ? 1 : 0;
-        World.Trace.Line(
-            $"#{Number} {command} {session} at M{Target.Id}: {ending} {result.Status} {result.First}..{result.Last}"
+        World.LastResponseAt = outcome == AttemptOutcome.Completed ? World.Events.Now : World.LastResponseAt;
+        counters.CommandsCompleted += outcome == AttemptOutcome.Completed ? 1 : 0;
+        counters.CommandsUnavailable += outcome == AttemptOutcome.Unavailable ? 1 : 0;
+        counters.CommandsWithUnknownOutcome += outcome == AttemptOutcome.Unknown ? 1 : 0;
+        counters.TopicQuotaRejections += result.Status == CommandStatus.MessageQuotaExceeded ? 1 : 0;
+        counters.ResultsReplayed += result.IsReplayed ? 1 : 0;
+        World.Trace.WriteLine(
+            $"#{Number} {command} {session} at M{Target.Id}: {outcome} {result.Status} {result.FirstValue}..{result.LastValue}"
         );
-        World.Watch.OnEnded?.Invoke(this, ending, result);
-        ended(this, ending, result);
+        World.Observer.CommandCompleted?.Invoke(this, outcome, result);
+        onCompleted(this, outcome, result);
     }
 }

@@ -6,28 +6,28 @@ namespace Ordo.Simulation;
 /// Numbers documents at the turn of a year, by a clock of its own that is some time off. Some orders fail for good, so
 /// that their numbers are void; now and then the register is archived, or the old year closed for a while.
 /// </summary>
-internal sealed class DocumentClient : Client
+internal sealed class DocumentClient : SimulatedClient
 {
-    public const string Invoices = "documents";
+    public const string RegisterName = "documents";
 
-    private static readonly DateOnly LastDay = new(2026, 12, 31);
-    private static readonly TimeSpan NewYear = TimeSpan.FromSeconds(30);
+    private static readonly DateOnly LastDayOfYear = new(2026, 12, 31);
+    private static readonly TimeSpan TimeUntilNewYear = TimeSpan.FromSeconds(30);
 
-    private readonly TimeSpan _wrongBy;
-    private readonly List<(IssueCommand Command, string Text)> _issued = [];
+    private readonly TimeSpan _clockOffset;
+    private readonly List<(IssueNumbersCommand Command, string Text)> _issued = [];
     private bool _isCreated;
-    private int _documents;
+    private int _documentCount;
 
-    public DocumentClient(World world, int number)
-        : base(world, number) => _wrongBy = Random.Between(TimeSpan.FromSeconds(-10), TimeSpan.FromSeconds(10));
+    public DocumentClient(SimulationWorld world, int number)
+        : base(world, number) => _clockOffset = Random.NextInRange(TimeSpan.FromSeconds(-10), TimeSpan.FromSeconds(10));
 
-    protected override void Ask()
+    protected override void SendNextRequest()
     {
         if (!_isCreated)
         {
-            Order(
+            SendOnce(
                 new CreateRegisterCommand(
-                    Invoices,
+                    RegisterName,
                     "INV-{yyyy}-{id:000}",
                     new PeriodRule(PeriodKind.Year),
                     IsChronological: true
@@ -37,64 +37,76 @@ internal sealed class DocumentClient : Client
             return;
         }
 
-        switch (Random.Below(20))
+        switch (Random.Next(20))
         {
             case < 2 when _issued.Count > 0:
-                var (command, text) = _issued[Random.Below(_issued.Count)];
-                Order(
-                    new VoidNumberCommand(Invoices, text, "paid elsewhere"),
+                var (command, text) = _issued[Random.Next(_issued.Count)];
+                SendOnce(
+                    new VoidNumberCommand(RegisterName, text, "paid elsewhere"),
                     _ => { },
-                    then: () => Issue(command, floor: 0)
+                    continuation: () => Issue(command, startPosition: 0)
                 );
                 break;
             case 2 when _issued.Count > 0:
-                Issue(_issued[Random.Below(_issued.Count)].Command with { Date = Today() }, floor: 0);
+                Issue(_issued[Random.Next(_issued.Count)].Command with { Date = GetLocalDate() }, startPosition: 0);
                 break;
             case 3:
                 Archive();
                 break;
-            case 4 when Random.Chance(0.2):
-                Order(
-                    new ClosePeriodCommand(Invoices, "2026"),
+            case 4 when Random.NextBool(0.2):
+                SendOnce(
+                    new ClosePeriodCommand(RegisterName, "2026"),
                     _ => { },
-                    then: () => Order(new ClosePeriodCommand(Invoices, "2026", IsClosed: false), _ => { })
+                    continuation: () =>
+                        SendOnce(new ClosePeriodCommand(RegisterName, "2026", IsClosed: false), _ => { })
                 );
                 break;
             default:
                 Issue(
-                    new IssueCommand(Invoices, Today(), Random.Chance(0.8) ? 1 : 3, $"{Number}-{++_documents}"),
-                    World.Checks.RealTime.Answered
+                    new IssueNumbersCommand(
+                        RegisterName,
+                        GetLocalDate(),
+                        Random.NextBool(0.8) ? 1 : 3,
+                        $"{Number}-{++_documentCount}"
+                    ),
+                    World.Checkers.Linearizability.AcknowledgedPosition
                 );
                 break;
         }
     }
 
-    private DateOnly Today() =>
-        World.Events.Now - default(Primitives.Instant) + _wrongBy < NewYear ? LastDay : LastDay.AddDays(1);
+    private DateOnly GetLocalDate() =>
+        World.Events.Now - default(Primitives.Instant) + _clockOffset < TimeUntilNewYear
+            ? LastDayOfYear
+            : LastDayOfYear.AddDays(1);
 
     /// <summary>
     /// Asks until there is an answer: the same key gets the same numbers, whatever the date is by then.
     /// </summary>
-    /// <param name="floor">What was answered to anybody when the first attempt began; 0 when an earlier request has got
+    /// <param name="startPosition">What was answered to anybody when the first attempt began; 0 when an earlier request has got
     /// the numbers.</param>
-    private void Issue(IssueCommand command, ulong floor)
+    private void Issue(IssueNumbersCommand command, ulong startPosition)
     {
-        Try(Pick(), command, session: null, (_, ending, result) =>
+        SendCommand(PickHost(), command, session: null, (_, outcome, result) =>
         {
-            if (ending != Ending.Answered)
+            if (outcome != AttemptOutcome.Completed)
             {
-                Again(() => Issue(IsClosing ? command : command with { Date = Today() }, floor));
+                RetryLater(() => Issue(IsStopping ? command : command with { Date = GetLocalDate() }, startPosition));
                 return;
             }
 
             if (result.Status == CommandStatus.Ok)
             {
-                var execution = World.Checks.Once.Told(Invoices, command.Key!, result);
-                World.Checks.RealTime.CommandAnswered(floor, execution.Position, $"document {command.Key}");
-                _issued.Add((command, result.Form!.TextOf(result.First)));
+                var execution = World.Checkers.ExactlyOnce.CheckResponse(RegisterName, command.IdempotencyKey!, result);
+                World.Checkers.Linearizability.OnCommandCompleted(
+                    startPosition,
+                    execution.Position,
+                    $"document {command.IdempotencyKey}"
+                );
+                _issued.Add((command, result.Template!.Format(result.FirstValue)));
             }
 
-            Think();
+            ScheduleNextRequest();
         });
     }
 
@@ -103,20 +115,20 @@ internal sealed class DocumentClient : Client
     /// another archive.
     /// </summary>
     private void Archive() =>
-        new StateAttempt(
+        new StateReadAttempt(
             World,
-            Pick(),
+            PickHost(),
             state =>
             {
-                var (numbers, place) = (new List<NumberView>(), default(RegisterPlace));
+                var (numbers, cursor) = (new List<NumberDescription>(), default(RegisterCursor));
                 while (
-                    state.Registers.Read(Invoices, new RegisterQuery(), place, state.Position, limit: 50).Page
+                    state.Registers.ReadPage(RegisterName, new RegisterQuery(), cursor, state.Position, limit: 50).Page
                         is { } page
                 )
                 {
                     numbers.AddRange(page.Numbers);
-                    place = page.Next;
-                    if (page.IsLast)
+                    cursor = page.Next;
+                    if (page.IsLastPage)
                     {
                         break;
                     }
@@ -124,40 +136,40 @@ internal sealed class DocumentClient : Client
 
                 return () =>
                 {
-                    World.Checks.Numbers.Written(numbers);
-                    Remove(new ArchiveCommand(Invoices, "", place.Position));
+                    World.Checkers.RegisterNumbers.OnArchiveWritten(numbers);
+                    SendArchiveCommand(new ArchiveNumbersCommand(RegisterName, "", cursor.Position));
                 };
             },
-            Think,
-            local: Random.Chance(0.5)
-        ).Start(PickDeadline());
+            ScheduleNextRequest,
+            isLocal: Random.NextBool(0.5)
+        ).Start(PickTimeout());
 
-    private void Remove(ArchiveCommand archive)
+    private void SendArchiveCommand(ArchiveNumbersCommand archive)
     {
         if (archive.Position == 0)
         {
-            Think(); // That member has no register yet.
+            ScheduleNextRequest(); // That member has no register yet.
             return;
         }
 
-        Try(Pick(), archive, session: null, (_, ending, result) =>
+        SendCommand(PickHost(), archive, session: null, (_, outcome, result) =>
         {
-            World.Counters.NumbersArchived += ending == Ending.Answered ? result.Last : 0;
-            Think();
+            World.Counters.NumbersArchived += outcome == AttemptOutcome.Completed ? result.LastValue : 0;
+            ScheduleNextRequest();
         });
     }
 
-    private void Order(Command command, Action<CommandResult> done, Action? then = null) =>
-        Try(Pick(), command, session: null, (_, ending, result) =>
+    private void SendOnce(Command command, Action<CommandResult> onResult, Action? continuation = null) =>
+        SendCommand(PickHost(), command, session: null, (_, outcome, result) =>
         {
-            if (ending == Ending.Answered)
+            if (outcome == AttemptOutcome.Completed)
             {
-                done(result);
-                (then ?? Think)();
+                onResult(result);
+                (continuation ?? ScheduleNextRequest)();
             }
             else
             {
-                Think();
+                ScheduleNextRequest();
             }
         });
 }

@@ -7,167 +7,189 @@ namespace Ordo.Simulation;
 /// removes sequences of its own too: the session makes also that exactly once. Now and then it closes the session and
 /// opens another.
 /// </summary>
-internal sealed class SessionClient(World world, int number) : Client(world, number)
+internal sealed class SessionClient(SimulationWorld world, int number) : SimulatedClient(world, number)
 {
-    private const int MaxUnderWay = 3;
+    private const int MaxInFlight = 3;
 
     private readonly SortedDictionary<ulong, Request> _requests = [];
-    private ulong _session;
-    private ulong _lastNumber;
-    private int _scratch;
+    private ulong _sessionId;
+    private ulong _lastRequestNumber;
+    private int _scratchSequenceIndex;
 
-    private sealed class Request(ulong number, Command command, ulong floor)
+    private sealed class Request(ulong number, Command command, ulong startPosition)
     {
         public ulong Number { get; } = number;
 
         public Command Command { get; } = command;
 
-        public ulong Floor { get; } = floor;
+        public ulong StartPosition { get; } = startPosition;
 
-        public int UnderWay { get; set; }
+        public int InFlight { get; set; }
 
-        public bool IsAnswered { get; set; }
+        public bool IsCompleted { get; set; }
     }
 
-    protected override void Ask()
+    protected override void SendNextRequest()
     {
-        if (_session == 0)
+        if (_sessionId == 0)
         {
-            Open();
+            OpenSession();
         }
-        else if (Random.Below(60) == 0)
+        else if (Random.Next(60) == 0)
         {
-            Close();
+            CloseSession();
         }
         else
         {
-            for (var more = Random.Between(1, MaxUnderWay); more > 0; more--)
+            for (var remaining = Random.NextInRange(1, MaxInFlight); remaining > 0; remaining--)
             {
-                Begin();
+                StartRequest();
             }
         }
     }
 
-    private void Open() => Try(Pick(), new OpenSessionCommand(), session: null, (attempt, ending, result) =>
+    private void OpenSession() =>
+        SendCommand(PickHost(), new OpenSessionCommand(), session: null, (attempt, outcome, result) =>
         {
-            if (ending == Ending.Answered)
+            if (outcome == AttemptOutcome.Completed)
             {
-                World.Checks.RealTime.CommandAnswered(attempt.Floor, result.SessionId, "the opening of a session");
-                _session = result.SessionId;
-                _lastNumber = 0;
+                World.Checkers.Linearizability.OnCommandCompleted(
+                    attempt.StartPosition,
+                    result.SessionId,
+                    "the opening of a session"
+                );
+                _sessionId = result.SessionId;
+                _lastRequestNumber = 0;
             }
-            else if (IsClosing)
+            else if (IsStopping)
             {
-                Again(Open);
+                RetryLater(OpenSession);
                 return;
             }
 
-            Think();
+            ScheduleNextRequest();
         });
 
-    private void Close() => Try(Pick(), new CloseSessionCommand(_session), session: null, (_, _, _) =>
+    private void CloseSession() =>
+        SendCommand(PickHost(), new CloseSessionCommand(_sessionId), session: null, (_, _, _) =>
         {
-            _session = 0; // Closed or not, it is not used any more.
-            Think();
+            _sessionId = 0; // Closed or not, it is not used any more.
+            ScheduleNextRequest();
         });
 
-    private void Begin()
+    private void StartRequest()
     {
-        var request = new Request(++_lastNumber, PickCommand(), World.Checks.RealTime.Answered);
+        var request = new Request(
+            ++_lastRequestNumber,
+            PickCommand(),
+            World.Checkers.Linearizability.AcknowledgedPosition
+        );
         _requests.Add(request.Number, request);
-        Try(request);
-        if (Random.Chance(0.1))
+        SendAttempt(request);
+        if (Random.NextBool(0.1))
         {
-            Try(request);
+            SendAttempt(request);
         }
     }
 
-    private void Try(Request request)
+    private void SendAttempt(Request request)
     {
-        request.UnderWay++;
-        var place = new SessionPlace(_session, request.Number, _requests.Keys.First());
-        Try(Pick(), request.Command, place, (_, ending, result) => Ended(request, place, ending, result));
+        request.InFlight++;
+        var requestId = new SessionRequestId(_sessionId, request.Number, _requests.Keys.First());
+        SendCommand(PickHost(), request.Command, requestId, (_, outcome, result) =>
+            OnAttemptCompleted(request, requestId, outcome, result)
+        );
     }
 
-    private void Ended(Request request, SessionPlace place, Ending ending, in CommandResult result)
+    private void OnAttemptCompleted(
+        Request request,
+        SessionRequestId requestId,
+        AttemptOutcome outcome,
+        in CommandResult result
+    )
     {
-        request.UnderWay--;
-        if (ending == Ending.Answered)
+        request.InFlight--;
+        if (outcome == AttemptOutcome.Completed)
         {
-            Answered(request, place, result);
+            CheckResponse(request, requestId, result);
         }
 
-        if (request.UnderWay > 0)
+        if (request.InFlight > 0)
         {
             return;
         }
 
-        if (!request.IsAnswered)
+        if (!request.IsCompleted)
         {
-            Again(() => Try(request));
+            RetryLater(() => SendAttempt(request));
             return;
         }
 
         _requests.Remove(request.Number);
         if (_requests.Count == 0)
         {
-            Think();
+            ScheduleNextRequest();
         }
     }
 
-    private void Answered(Request request, SessionPlace place, in CommandResult result)
+    private void CheckResponse(Request request, SessionRequestId requestId, in CommandResult result)
     {
-        if (result.Status is CommandStatus.SessionUnknown or CommandStatus.SessionWindow or CommandStatus.AnswerDropped)
+        if (
+            result.Status
+            is CommandStatus.SessionNotFound
+                or CommandStatus.SessionWindowExceeded
+                or CommandStatus.ResponseDiscarded
+        )
         {
-            throw new Violation(
-                nameof(ExactlyOnce),
-                $"request {place.Number} of session {place.SessionId} was answered {result.Status}"
+            throw new InvariantViolationException(
+                nameof(ExactlyOnceChecker),
+                $"request {requestId.RequestNumber} of session {requestId.SessionId} was answered {result.Status}"
             );
         }
 
-        request.IsAnswered = true;
-        if (result.Status == CommandStatus.MessagesFull)
+        request.IsCompleted = true;
+        if (result.Status == CommandStatus.MessageQuotaExceeded)
         {
             return; // It did nothing, and is not kept.
         }
 
-        var execution = World.Checks.Once.Told(place, result);
-        World.Checks.RealTime.CommandAnswered(
-            request.Floor,
+        var execution = World.Checkers.ExactlyOnce.CheckResponse(requestId, result);
+        World.Checkers.Linearizability.OnCommandCompleted(
+            request.StartPosition,
             execution.Position,
-            $"request {place.Number} of session {place.SessionId}"
+            $"request {requestId.RequestNumber} of session {requestId.SessionId}"
         );
     }
 
     private Command PickTopicCommand() =>
-        Random.Below(12) switch
+        Random.Next(12) switch
         {
-            0 => new SetTopicCommand(Brief, PickLimits(), Change: Random.Chance(0.5)),
-            1 => new RemoveTopicCommand(Brief),
-            2 => new SetTopicCommand(News, PickLimits(), Change: true),
-            < 7 => PickPublication(Brief),
-            _ => PickPublication(),
+            0 => new SetTopicCommand(ShortLivedTopic, PickRetention(), IsUpdate: Random.NextBool(0.5)),
+            1 => new RemoveTopicCommand(ShortLivedTopic),
+            2 => new SetTopicCommand(NewsTopic, PickRetention(), IsUpdate: true),
+            < 7 => PickPublishCommand(ShortLivedTopic),
+            _ => PickPublishCommand(),
         };
 
     private Command PickCommand()
     {
-        if (Publishes)
+        if (ShouldPublish)
         {
             return PickTopicCommand();
         }
 
-        var scratch = $"scratch-{Number}-{_scratch}";
-        switch (Random.Below(8))
+        var scratch = $"scratch-{Number}-{_scratchSequenceIndex}";
+        switch (Random.Next(8))
         {
             case 0:
-                return new CreateSequenceCommand(scratch, Random.Between(1, 1000), Random.Between(1, 3));
+                return new CreateSequenceCommand(scratch, Random.NextInRange(1, 1000), Random.NextInRange(1, 3));
             case 1:
-                return new NextCommand(scratch, PickCount(), CreateIfMissing: false);
+                return new NextIdsCommand(scratch, PickCount(), CreateIfMissing: false);
             case 2:
-                _scratch += Random.Below(2);
+                _scratchSequenceIndex += Random.Next(2);
                 return new RemoveSequenceCommand(scratch);
             default:
-                return new NextCommand(PickName(), PickCount());
+                return new NextIdsCommand(PickSequenceName(), PickCount());
         }
     }
 }

@@ -8,8 +8,8 @@ namespace Ordo.Simulation;
 /// </summary>
 public sealed class EventQueue
 {
-    private readonly PriorityQueue<Action, Due> _waiting = new();
-    private long _arrivals;
+    private readonly PriorityQueue<Action, EventKey> _pending = new();
+    private long _nextSequenceNumber;
 
     /// <summary>The instant of the event that runs now, from 0.</summary>
     public Instant Now { get; private set; }
@@ -17,37 +17,37 @@ public sealed class EventQueue
     /// <summary>
     /// How many events have run: a second name for a place in a run, exact where several share an instant.
     /// </summary>
-    public long Executed { get; private set; }
+    public long ExecutedCount { get; private set; }
 
     /// <summary>Lets something happen at an instant; at once when that has passed.</summary>
-    public void At(Instant when, Action what) =>
-        _waiting.Enqueue(what, new Due(Math.Max(when.Microseconds, Now.Microseconds), _arrivals++));
+    public void ScheduleAt(Instant dueAt, Action action) =>
+        _pending.Enqueue(action, new EventKey(Math.Max(dueAt.Microseconds, Now.Microseconds), _nextSequenceNumber++));
 
     /// <summary>Lets something happen after a span.</summary>
-    public void After(TimeSpan span, Action what) => At(Now + span, what);
+    public void ScheduleAfter(TimeSpan delay, Action action) => ScheduleAt(Now + delay, action);
 
     /// <summary>
     /// Runs the next event that is due before an instant; false when there is none, and then it is that instant.
     /// </summary>
     public bool RunNext(Instant before)
     {
-        if (!_waiting.TryPeek(out _, out var due) || due.Microseconds >= before.Microseconds)
+        if (!_pending.TryPeek(out _, out var due) || due.Microseconds >= before.Microseconds)
         {
             Now = before;
             return false;
         }
 
         Now = new Instant(due.Microseconds);
-        Executed++;
-        _waiting.Dequeue()();
+        ExecutedCount++;
+        _pending.Dequeue()();
         return true;
     }
 
-    private readonly record struct Due(long Microseconds, long Arrival) : IComparable<Due>
+    private readonly record struct EventKey(long Microseconds, long SequenceNumber) : IComparable<EventKey>
     {
-        public int CompareTo(Due other) =>
+        public int CompareTo(EventKey other) =>
             Microseconds != other.Microseconds
                 ? Microseconds.CompareTo(other.Microseconds)
-                : Arrival.CompareTo(other.Arrival);
+                : SequenceNumber.CompareTo(other.SequenceNumber);
     }
 }

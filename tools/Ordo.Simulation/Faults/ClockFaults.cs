@@ -6,79 +6,81 @@ namespace Ordo.Simulation;
 internal static class ClockFaults
 {
     /// <summary>As wrong as a clock can be that somebody took for right: ten years.</summary>
-    private const long MostWrongMs = 10 * 365 * 24 * 3_600_000L;
+    private const long MaxWallClockOffsetMs = 10 * 365 * 24 * 3_600_000L;
 
     public static IReadOnlyList<FaultKind> Kinds { get; } =
     [
-        new("leader paused", stage => Pause(stage, stage.Leader)),
-        new("member paused", stage => Pause(stage, stage.AnyServing)),
-        new("clock drift", Drift),
-        new("wall clock jump", Jump),
+        new("leader paused", context => PauseProcess(context, context.Leader)),
+        new("member paused", context => PauseProcess(context, context.RandomRunningHost)),
+        new("clock drift", InjectDrift),
+        new("wall clock jump", InjectWallClockJump),
     ];
 
-    private static Action? Pause(Stage stage, Host? host)
+    private static Action? PauseProcess(FaultContext context, SimulatedHost? host)
     {
-        if (host?.Serving is not { IsPaused: false } process)
+        if (host?.RunningProcess is not { IsPaused: false } process)
         {
             return null;
         }
 
-        stage.Strikes(host, asLeader: true);
+        context.SetTarget(host, asLeader: true);
         process.Pause();
-        stage.Happened();
+        context.RecordFault();
         return process.Resume;
     }
 
     /// <summary>One monotonic clock runs up to a fifth fast or slow, far more than any real one.</summary>
-    private static Action? Drift(Stage stage)
+    private static Action? InjectDrift(FaultContext context)
     {
-        if (stage.LeaderRather is not { } host)
+        if (context.LeaderOrRandomHost is not { } host)
         {
             return null;
         }
 
-        stage.Strikes(host, asLeader: true);
-        host.Clock.Drift(stage.World.Events.Now, stage.Random.Between(-200_000, 200_000));
-        stage.Happened();
-        return () => host.Clock.Drift(stage.World.Events.Now, 0);
+        context.SetTarget(host, asLeader: true);
+        host.Clock.SetDrift(context.World.Events.Now, context.Random.NextInRange(-200_000, 200_000));
+        context.RecordFault();
+        return () => host.Clock.SetDrift(context.World.Events.Now, 0);
     }
 
     /// <summary>
     /// The wall clocks of a minority are set to anything, by minutes or by years; some of their members start with
     /// them.
     /// </summary>
-    private static Action? Jump(Stage stage)
+    private static Action? InjectWallClockJump(FaultContext context)
     {
         var host =
-            stage.World.UnreliableClocks.Count > 0
-                ? stage.World.UnreliableClocks[stage.Random.Below(stage.World.UnreliableClocks.Count)]
-                : stage.AnyServing;
+            context.World.HostsWithUnreliableClocks.Count > 0
+                ? context.World.HostsWithUnreliableClocks[
+                    context.Random.Next(context.World.HostsWithUnreliableClocks.Count)
+                ]
+                : context.RandomRunningHost;
         if (host is null)
         {
             return null;
         }
 
-        host.Clock.WallOffsetMs = WrongBy(stage.Random, alone: stage.World.Hosts.Count == 1);
-        if (stage.Random.Chance(0.5) && host.Process is not null)
+        host.Clock.WallOffsetMs = PickWallClockOffset(context.Random, isSingleMember: context.World.Hosts.Count == 1);
+        if (context.Random.NextBool(0.5) && host.Process is not null)
         {
             host.Kill();
-            host.StartAfter(stage.Span(5, 500));
+            host.StartAfter(context.PickDuration(5, 500));
         }
 
-        stage.Happened();
-        return Stage.Over;
+        context.RecordFault();
+        return FaultContext.NothingToHeal;
     }
 
     /// <summary>
     /// How wrong a wall clock is. A member alone has no better clock than its own (PROMISES 4): that one is off by
     /// minutes only.
     /// </summary>
-    public static long WrongBy(SeededRandom random, bool alone)
+    public static long PickWallClockOffset(SeededRandom random, bool isSingleMember)
     {
-        var most =
-            alone ? 20 * 60_000
-            : random.Chance(0.3) ? MostWrongMs / 1000
-            : MostWrongMs;
-        return random.Between(-most, most);
+        var maxOffsetMs =
+            isSingleMember ? 20 * 60_000
+            : random.NextBool(0.3) ? MaxWallClockOffsetMs / 1000
+            : MaxWallClockOffsetMs;
+        return random.NextInRange(-maxOffsetMs, maxOffsetMs);
     }
 }

@@ -9,37 +9,37 @@ internal static class CrashFaults
 {
     public static IReadOnlyList<FaultKind> Kinds { get; } =
     [
-        new("leader killed", stage => Crash(stage, stage.Leader, power: false)),
-        new("leader without power", stage => Crash(stage, stage.Leader, power: true)),
-        new("member killed", stage => Crash(stage, stage.AnyServing, power: false)),
-        new("member without power", stage => Crash(stage, stage.AnyServing, power: true)),
-        new("all without power", AllWithoutPower),
-        new("power lost before a flush", BeforeFlush),
-        new("power lost within disk work", WithinDiskWork),
-        new("crash after a snapshot came", AfterInstall),
-        new("graceful stop", GracefulStop),
-        new("directory emptied", DirectoryEmptied),
-        new("old copy of a directory", OldCopy),
+        new("leader killed", context => Crash(context, context.Leader, losePower: false)),
+        new("leader without power", context => Crash(context, context.Leader, losePower: true)),
+        new("member killed", context => Crash(context, context.RandomRunningHost, losePower: false)),
+        new("member without power", context => Crash(context, context.RandomRunningHost, losePower: true)),
+        new("all without power", LosePowerOnAllHosts),
+        new("power lost before a flush", LosePowerBeforeFlush),
+        new("power lost within disk work", LosePowerDuringDiskOperation),
+        new("crash after a snapshot came", CrashAfterSnapshotInstall),
+        new("graceful stop", StopGracefully),
+        new("directory emptied", MountEmptyDirectory),
+        new("old copy of a directory", RollBackDirectory),
     ];
 
-    private static Action? Crash(Stage stage, Host? host, bool power)
+    private static Action? Crash(FaultContext context, SimulatedHost? host, bool losePower)
     {
         if (host is null)
         {
             return null;
         }
 
-        stage.Strikes(host);
-        End(host, power);
-        host.StartAfter(stage.Span(2, 4000));
-        stage.Happened();
-        return Stage.Over;
+        context.SetTarget(host);
+        CrashHost(host, losePower);
+        host.StartAfter(context.PickDuration(2, 4000));
+        context.RecordFault();
+        return FaultContext.NothingToHeal;
     }
 
     /// <summary>Kills the member, or takes the power from its host.</summary>
-    public static void End(Host host, bool power)
+    public static void CrashHost(SimulatedHost host, bool losePower)
     {
-        if (power)
+        if (losePower)
         {
             host.LosePower();
         }
@@ -49,148 +49,150 @@ internal static class CrashFaults
         }
     }
 
-    private static Action AllWithoutPower(Stage stage)
+    private static Action LosePowerOnAllHosts(FaultContext context)
     {
-        foreach (var host in stage.World.Hosts)
+        foreach (var host in context.World.Hosts)
         {
             host.LosePower();
-            host.StartAfter(stage.Span(5, 1500));
+            host.StartAfter(context.PickDuration(5, 1500));
         }
 
-        stage.Happened();
-        return Stage.Over;
+        context.RecordFault();
+        return FaultContext.NothingToHeal;
     }
 
     /// <summary>A record is written, and the power goes before it is flushed.</summary>
-    private static Action? BeforeFlush(Stage stage)
+    private static Action? LosePowerBeforeFlush(FaultContext context)
     {
-        if (stage.LeaderRather is not { } host)
+        if (context.LeaderOrRandomHost is not { } host)
         {
             return null;
         }
 
-        var watch = stage.World.Watch;
-        Action<MemberProcess>? hook = null;
-        hook = process =>
+        var observer = context.World.Observer;
+        Action<MemberProcess>? handler = null;
+        handler = process =>
         {
             if (process.Host == host)
             {
-                watch.OnFlushStarts -= hook;
-                stage.World.Events.After(stage.Random.Between(TimeSpan.Zero, stage.World.Profile.Flush.Min), () =>
-                    Strike(stage, process, power: true)
+                observer.FlushStarting -= handler;
+                context.World.Events.ScheduleAfter(
+                    context.Random.NextInRange(TimeSpan.Zero, context.World.Profile.FlushLatency.Min),
+                    () => CrashAndRestart(context, process, losePower: true)
                 );
             }
         };
-        watch.OnFlushStarts += hook;
-        return () => watch.OnFlushStarts -= hook;
+        observer.FlushStarting += handler;
+        return () => observer.FlushStarting -= handler;
     }
 
     /// <summary>
     /// Members to which a snapshot came end shortly after, when their log still tells another story than the snapshot.
     /// </summary>
-    private static Action AfterInstall(Stage stage)
+    private static Action CrashAfterSnapshotInstall(FaultContext context)
     {
-        var watch = stage.World.Watch;
-        void Hook(MemberProcess process) =>
-            stage.World.Events.After(stage.Random.Between(TimeSpan.Zero, TimeSpan.FromMilliseconds(100)), () =>
-                Strike(stage, process, stage.Random.Chance(0.5))
+        var observer = context.World.Observer;
+        void OnSnapshotInstalled(MemberProcess process) =>
+            context.World.Events.ScheduleAfter(
+                context.Random.NextInRange(TimeSpan.Zero, TimeSpan.FromMilliseconds(100)),
+                () => CrashAndRestart(context, process, context.Random.NextBool(0.5))
             );
 
-        watch.OnInstalled += Hook;
-        return () => watch.OnInstalled -= Hook;
+        observer.SnapshotInstalled += OnSnapshotInstalled;
+        return () => observer.SnapshotInstalled -= OnSnapshotInstalled;
     }
 
-    private static void Strike(Stage stage, MemberProcess process, bool power)
+    private static void CrashAndRestart(FaultContext context, MemberProcess process, bool losePower)
     {
         if (!process.HasEnded)
         {
-            stage.Strikes(process.Host);
-            End(process.Host, power);
-            process.Host.StartAfter(stage.Span(2, 1500));
-            stage.Happened();
+            context.SetTarget(process.Host);
+            CrashHost(process.Host, losePower);
+            process.Host.StartAfter(context.PickDuration(2, 1500));
+            context.RecordFault();
         }
     }
 
     /// <summary>
     /// The power goes in the middle of some change of the disk: a new segment, a snapshot, a rename, a recovery.
     /// </summary>
-    private static Action? WithinDiskWork(Stage stage)
+    private static Action? LosePowerDuringDiskOperation(FaultContext context)
     {
-        if (stage.LeaderRather is not { } host || host.PowerFailsInDisk || host.DiskMayFail)
+        if (context.LeaderOrRandomHost is not { } host || host.LosesPowerOnDiskError || host.IsDiskErrorInjected)
         {
             return null;
         }
 
-        stage.Strikes(host);
-        host.PowerFailsInDisk = true;
-        host.OnPowerFailed = stage.Happened;
-        host.Disk.FailAllAfter(stage.Random.Below(40));
+        context.SetTarget(host);
+        host.LosesPowerOnDiskError = true;
+        host.OnPowerFailed = context.RecordFault;
+        host.Disk.InjectPermanentFailure(context.Random.Next(40));
         return () =>
         {
-            if (host.PowerFailsInDisk)
+            if (host.LosesPowerOnDiskError)
             {
-                host.PowerFailsInDisk = false;
-                host.Disk.FailAllAfter(long.MaxValue);
+                host.LosesPowerOnDiskError = false;
+                host.Disk.InjectPermanentFailure(long.MaxValue);
             }
         };
     }
 
-    private static Action? GracefulStop(Stage stage)
+    private static Action? StopGracefully(FaultContext context)
     {
-        if (stage.LeaderRather is not { Serving: { } process } host)
+        if (context.LeaderOrRandomHost is not { RunningProcess: { } process } host)
         {
             return null;
         }
 
-        stage.Strikes(host);
-        process.HandOver();
-        stage.World.Events.After(stage.Span(1, 300), () =>
+        context.SetTarget(host);
+        process.TransferLeadership();
+        context.World.Events.ScheduleAfter(context.PickDuration(1, 300), () =>
         {
-            if (!process.HasEnded && (host.DiskHangs || process.Finish()))
+            if (!process.HasEnded && (host.IsDiskHung || process.StopGracefully()))
             {
                 host.Kill();
-                host.StartAfter(stage.Span(5, 2000));
-                stage.Happened();
+                host.StartAfter(context.PickDuration(5, 2000));
+                context.RecordFault();
             }
         });
-        return Stage.Over;
+        return FaultContext.NothingToHeal;
     }
 
     /// <summary>
     /// A voter's directory is replaced by an empty one: it must not take part until its own is back (PROMISES 9).
     /// </summary>
-    private static Action? DirectoryEmptied(Stage stage)
+    private static Action? MountEmptyDirectory(FaultContext context)
     {
-        var hosts = stage.World.Hosts;
+        var hosts = context.World.Hosts;
         if (
             hosts.Count < 3
-            || stage.World.MemberFaults.UnderWay > 0
-            || stage.AnyServing is not { } host
-            || hosts.Any(other => other.HasForeignDirectory || other.Serving is null)
+            || context.World.MembershipFaults.InProgress > 0
+            || context.RandomRunningHost is not { } host
+            || hosts.Any(other => other.HasSwappedDirectory || other.RunningProcess is null)
         )
         {
             return null;
         }
 
         if (
-            stage.World.Profile.FormsByName
-            && !hosts.All(other => other == host || RemembersMore(other, host.Id, Incarnation.Unknown))
+            context.World.Profile.BootstrapsByClusterName
+            && !hosts.All(other => other == host || RemembersNewerRecord(other, host.Id, IncarnationRecord.Unknown))
         )
         {
             return null;
         }
 
-        stage.Strikes(host);
-        host.Mount(oldCopy: null);
-        host.StartAfter(stage.Span(5, 500));
-        stage.Happened();
-        return () => BringBack(stage, host);
+        context.SetTarget(host);
+        host.SwapDirectory(rolledBackCopy: null);
+        host.StartAfter(context.PickDuration(5, 500));
+        context.RecordFault();
+        return () => RestoreOriginalDirectory(context, host);
     }
 
-    private static void BringBack(Stage stage, Host host)
+    private static void RestoreOriginalDirectory(FaultContext context, SimulatedHost host)
     {
-        host.BringDirectoryBack();
-        host.StartAfter(stage.Span(5, 500));
+        host.RestoreOriginalDirectory();
+        host.StartAfter(context.PickDuration(5, 500));
     }
 
     /// <summary>
@@ -198,65 +200,68 @@ internal static class CrashFaults
     /// place of the directory: where every other member can remember what came since, it must not take part (PROMISES
     /// 9).
     /// </summary>
-    private static Action? OldCopy(Stage stage)
+    private static Action? RollBackDirectory(FaultContext context)
     {
         if (
-            stage.World.Hosts.Count < 3
-            || stage.World.MemberFaults.UnderWay > 0
-            || stage.LeaderRather is not { HasForeignDirectory: false, Serving: { } process } host
+            context.World.Hosts.Count < 3
+            || context.World.MembershipFaults.InProgress > 0
+            || context.LeaderOrRandomHost is not { HasSwappedDirectory: false, RunningProcess: { } process } host
         )
         {
             return null;
         }
 
-        var newest = NewestIn(process);
-        if (stage.Random.Chance(0.5))
+        var newest = GetNewestPossibleRecord(process);
+        if (context.Random.NextBool(0.5))
         {
             host.Kill();
-            host.StartAfter(stage.Span(5, 500));
+            host.StartAfter(context.PickDuration(5, 500));
         }
 
-        var copyOf = host.Disk;
+        var originalDisk = host.Disk;
         var copy = host.Disk.Copy();
-        stage.World.Events.After(stage.Span(500, 4000), () =>
+        context.World.Events.ScheduleAfter(context.PickDuration(500, 4000), () =>
         {
             if (
-                !stage.World.Faults.AreOver
-                && stage.World.MemberFaults.UnderWay == 0
-                && copyOf == host.Disk
-                && IsKnownAsOld(stage.World, host, newest)
+                !context.World.Faults.HasEnded
+                && context.World.MembershipFaults.InProgress == 0
+                && originalDisk == host.Disk
+                && IsRollbackDetectable(context.World, host, newest)
             )
             {
-                stage.Strikes(host);
-                host.Mount(copy);
-                host.StartAfter(stage.Span(5, 500));
-                stage.Happened();
-                stage.World.Events.After(stage.Span(500, 4000), () => PutBack(stage, host, copy));
+                context.SetTarget(host);
+                host.SwapDirectory(copy);
+                host.StartAfter(context.PickDuration(5, 500));
+                context.RecordFault();
+                context.World.Events.ScheduleAfter(context.PickDuration(500, 4000), () =>
+                    UndoRollback(context, host, copy)
+                );
             }
         });
-        return Stage.Over;
+        return FaultContext.NothingToHeal;
     }
 
     /// <summary>
     /// How far a copy of the directory goes that is made now: one record may be under way, and one may seal it.
     /// </summary>
-    public static Incarnation NewestIn(MemberProcess process) =>
-        new(process.Member!.Boot, process.Member.FlushedRecord + 2);
+    public static IncarnationRecord GetNewestPossibleRecord(MemberProcess process) =>
+        new(process.Member!.Incarnation, process.Member.FlushedRecord + 2);
 
     /// <summary>Whether everybody else has the own directory, and remembers what came after such a copy.</summary>
-    public static bool IsKnownAsOld(World world, Host host, Incarnation newest) =>
+    public static bool IsRollbackDetectable(SimulationWorld world, SimulatedHost host, IncarnationRecord newest) =>
         world.Hosts.All(other =>
-            !other.HasForeignDirectory && (other == host || RemembersMore(other, host.Id, newest))
+            !other.HasSwappedDirectory && (other == host || RemembersNewerRecord(other, host.Id, newest))
         );
 
-    private static bool RemembersMore(Host host, MemberId member, Incarnation than) =>
-        host.Serving?.Remembers(member) is { } last && (last.Boot, last.Record).CompareTo((than.Boot, than.Record)) > 0;
+    private static bool RemembersNewerRecord(SimulatedHost host, MemberId member, IncarnationRecord record) =>
+        host.RunningProcess?.GetPeerIncarnation(member) is { } last
+        && (last.Incarnation, last.RecordNumber).CompareTo((record.Incarnation, record.RecordNumber)) > 0;
 
-    private static void PutBack(Stage stage, Host host, MemoryDisk copy)
+    private static void UndoRollback(FaultContext context, SimulatedHost host, MemoryDisk copy)
     {
         if (host.Disk == copy)
         {
-            BringBack(stage, host);
+            RestoreOriginalDirectory(context, host);
         }
     }
 }

@@ -5,99 +5,104 @@ internal static class DiskFaults
 {
     public static IReadOnlyList<FaultKind> Kinds { get; } =
     [
-        new("slow disk", Slow),
-        new("hanging disk", Hanging),
-        new("hanging disk of a new leader", NewLeaderHangs),
-        new("failing flush", stage =>
-            Failing(stage, host =>
-                host.Disk.FailFlush(stage.Random.Below(6), stage.Random.Chance(0.5) ? stage.Random : null)
+        new("slow disk", InjectSlowDisk),
+        new("hanging disk", InjectDiskHang),
+        new("hanging disk of a new leader", HangDiskOfNextLeader),
+        new("failing flush", context =>
+            InjectIOError(context, host =>
+                host.Disk.InjectFlushFailure(
+                    context.Random.Next(6),
+                    context.Random.NextBool(0.5) ? context.Random : null
+                )
             )
         ),
-        new("failing write", stage =>
-            Failing(stage, host => host.Disk.FailWrite(stage.Random.Below(6), stage.Random.Below(600)))
+        new("failing write", context =>
+            InjectIOError(context, host =>
+                host.Disk.InjectWriteFailure(context.Random.Next(6), context.Random.Next(600))
+            )
         ),
-        new("full disk", Full),
+        new("full disk", InjectFullDisk),
     ];
 
-    private static Action? Slow(Stage stage)
+    private static Action? InjectSlowDisk(FaultContext context)
     {
-        if (stage.LeaderRather is not { } host)
+        if (context.LeaderOrRandomHost is not { } host)
         {
             return null;
         }
 
-        stage.Strikes(host);
-        host.DiskSlowness = stage.Random.Chance(0.5) ? 10 : 200;
-        stage.Happened();
-        return () => host.DiskSlowness = 1;
+        context.SetTarget(host);
+        host.DiskLatencyFactor = context.Random.NextBool(0.5) ? 10 : 200;
+        context.RecordFault();
+        return () => host.DiskLatencyFactor = 1;
     }
 
     /// <summary>A disk takes no orders: longer than an election most often.</summary>
-    private static Action? Hanging(Stage stage)
+    private static Action? InjectDiskHang(FaultContext context)
     {
-        if (stage.LeaderRather is not { DiskHangs: false } host)
+        if (context.LeaderOrRandomHost is not { IsDiskHung: false } host)
         {
             return null;
         }
 
-        stage.Strikes(host);
-        host.DiskHangs = true;
-        stage.Happened();
-        return () => host.DiskHangs = false;
+        context.SetTarget(host);
+        host.IsDiskHung = true;
+        context.RecordFault();
+        return () => host.IsDiskHung = false;
     }
 
     /// <summary>The next leader's disk hangs before the first entry of its term is flushed.</summary>
-    private static Action NewLeaderHangs(Stage stage)
+    private static Action HangDiskOfNextLeader(FaultContext context)
     {
-        var watch = stage.World.Watch;
-        Host? struck = null;
-        void Hook(MemberProcess process)
+        var observer = context.World.Observer;
+        SimulatedHost? target = null;
+        void OnBecameLeader(MemberProcess process)
         {
-            watch.OnLeader -= Hook;
-            struck = process.Host;
-            struck.DiskHangs = true;
-            stage.Strikes(struck);
-            stage.Happened();
+            observer.BecameLeader -= OnBecameLeader;
+            target = process.Host;
+            target.IsDiskHung = true;
+            context.SetTarget(target);
+            context.RecordFault();
         }
 
-        watch.OnLeader += Hook;
+        observer.BecameLeader += OnBecameLeader;
         return () =>
         {
-            watch.OnLeader -= Hook;
-            if (struck is not null)
+            observer.BecameLeader -= OnBecameLeader;
+            if (target is not null)
             {
-                struck.DiskHangs = false;
+                target.IsDiskHung = false;
             }
         };
     }
 
     /// <summary>The member stops when it comes to it (PROMISES 7), and starts again.</summary>
-    private static Action? Failing(Stage stage, Action<Host> prepare)
+    private static Action? InjectIOError(FaultContext context, Action<SimulatedHost> inject)
     {
-        if (stage.LeaderRather is not { PowerFailsInDisk: false, DiskMayFail: false } host)
+        if (context.LeaderOrRandomHost is not { LosesPowerOnDiskError: false, IsDiskErrorInjected: false } host)
         {
             return null;
         }
 
-        stage.Strikes(host);
-        host.DiskMayFail = true;
-        host.OnDiskFailed = stage.Happened;
-        prepare(host);
-        return Stage.Over;
+        context.SetTarget(host);
+        host.IsDiskErrorInjected = true;
+        host.OnDiskFailed = context.RecordFault;
+        inject(host);
+        return FaultContext.NothingToHeal;
     }
 
-    private static Action? Full(Stage stage)
+    private static Action? InjectFullDisk(FaultContext context)
     {
-        if (stage.LeaderRather is not { } host)
+        if (context.LeaderOrRandomHost is not { } host)
         {
             return null;
         }
 
-        stage.Strikes(host);
+        context.SetTarget(host);
         var used = host.Disk.CapacityBytes - host.Disk.FreeBytes;
         host.Disk.CapacityBytes =
-            used + stage.Random.Below(stage.World.Profile.SegmentBytes * (stage.Random.Chance(0.3) ? 2 : 1) / 2);
-        stage.Happened();
+            used + context.Random.Next(context.World.Profile.SegmentBytes * (context.Random.NextBool(0.3) ? 2 : 1) / 2);
+        context.RecordFault();
         var disk = host.Disk;
         return () => disk.CapacityBytes = long.MaxValue;
     }

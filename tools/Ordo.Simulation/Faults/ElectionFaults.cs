@@ -7,58 +7,62 @@ namespace Ordo.Simulation;
 internal static class ElectionFaults
 {
     public static IReadOnlyList<FaultKind> Kinds { get; } =
-    [new("crash after a vote", AfterVote), new("new leaders crash", NewLeadersCrash)];
+    [new("crash after a vote", CrashAfterVote), new("new leaders crash", CrashNewLeaders)];
 
     /// <summary>
     /// Two members do not hear each other and there is an election. Whoever votes crashes and is back within the same
     /// election, and whom it voted for is cut off: the other candidate comes with the same term to a voter that must
     /// remember its vote.
     /// </summary>
-    private static Action? AfterVote(Stage stage)
+    private static Action? CrashAfterVote(FaultContext context)
     {
-        var (watch, network, hosts) = (stage.World.Watch, stage.World.Network, stage.World.Hosts);
-        if (hosts.Count < 3 || stage.Leader is not { } leader)
+        var (observer, network, hosts) = (context.World.Observer, context.World.Network, context.World.Hosts);
+        if (hosts.Count < 3 || context.Leader is not { } leader)
         {
             return null;
         }
 
-        var one = stage.Random.Below(hosts.Count);
-        var other = (one + 1 + stage.Random.Below(hosts.Count - 1)) % hosts.Count;
-        List<Link> cut = [network[hosts[one].Id, hosts[other].Id], network[hosts[other].Id, hosts[one].Id]];
-        var over = false;
-        cut.ForEach(link => link.Cut(holds: false));
-        void Hook(MemberProcess voter, MemberId candidate) =>
-            stage.World.Events.After(2 * network.Profile.MaxDelay, () =>
+        var first = context.Random.Next(hosts.Count);
+        var second = (first + 1 + context.Random.Next(hosts.Count - 1)) % hosts.Count;
+        List<NetworkLink> cutLinks =
+        [
+            network[hosts[first].Id, hosts[second].Id],
+            network[hosts[second].Id, hosts[first].Id],
+        ];
+        var hasEnded = false;
+        cutLinks.ForEach(link => link.Cut(buffersMessages: false));
+        void OnVote(MemberProcess voter, MemberId candidate) =>
+            context.World.Events.ScheduleAfter(2 * network.Profile.MaxDelay, () =>
             {
-                if (over)
+                if (hasEnded)
                 {
                     return; // What is cut now nobody would heal.
                 }
 
-                List<Link> links = [.. network.From(candidate), .. network.To(candidate)];
-                links.ForEach(link => link.Cut(holds: false));
-                cut.AddRange(links);
-                CrashShortly(stage, voter);
+                List<NetworkLink> links = [.. network.GetLinksFrom(candidate), .. network.GetLinksTo(candidate)];
+                links.ForEach(link => link.Cut(buffersMessages: false));
+                cutLinks.AddRange(links);
+                CrashAndRestartImmediately(context, voter);
             });
 
-        watch.OnVote += Hook;
-        CrashFaults.End(leader, power: false);
-        leader.StartAfter(stage.Random.Between(TimeSpan.Zero, TimeSpan.FromMilliseconds(5)));
+        observer.VoteGranted += OnVote;
+        CrashFaults.CrashHost(leader, losePower: false);
+        leader.StartAfter(context.Random.NextInRange(TimeSpan.Zero, TimeSpan.FromMilliseconds(5)));
         return () =>
         {
-            over = true;
-            watch.OnVote -= Hook;
-            cut.ForEach(link => link.Heal());
+            hasEnded = true;
+            observer.VoteGranted -= OnVote;
+            cutLinks.ForEach(link => link.Heal());
         };
     }
 
-    private static void CrashShortly(Stage stage, MemberProcess voter)
+    private static void CrashAndRestartImmediately(FaultContext context, MemberProcess voter)
     {
         if (!voter.HasEnded)
         {
-            CrashFaults.End(voter.Host, power: stage.Random.Chance(0.5));
-            voter.Host.StartAfter(stage.Random.Between(TimeSpan.Zero, TimeSpan.FromMilliseconds(5)));
-            stage.Happened();
+            CrashFaults.CrashHost(voter.Host, losePower: context.Random.NextBool(0.5));
+            voter.Host.StartAfter(context.Random.NextInRange(TimeSpan.Zero, TimeSpan.FromMilliseconds(5)));
+            context.RecordFault();
         }
     }
 
@@ -66,67 +70,79 @@ internal static class ElectionFaults
     /// Each new leader ends shortly after its election: soon, or silenced before its first entries go out, or just when
     /// it delivers for the first time. In a row these are the schedules of the Raft paper's figure 8.
     /// </summary>
-    private static Action NewLeadersCrash(Stage stage)
+    private static Action CrashNewLeaders(FaultContext context)
     {
-        var watch = stage.World.Watch;
-        var power = stage.Random.Chance(0.4);
-        var longest = TimeSpan.FromMilliseconds(stage.Random.Chance(0.5) ? 5 : 60);
-        HashSet<MemberProcess> atDelivery = [];
-        void Hook(MemberProcess process)
+        var observer = context.World.Observer;
+        var losePower = context.Random.NextBool(0.4);
+        var maxDelay = TimeSpan.FromMilliseconds(context.Random.NextBool(0.5) ? 5 : 60);
+        HashSet<MemberProcess> crashOnFirstApply = [];
+        void OnBecameLeader(MemberProcess process)
         {
-            switch (stage.Random.Below(3))
+            switch (context.Random.Next(3))
             {
                 case 0:
-                    CrashAfter(stage, process, stage.Random.Between(TimeSpan.Zero, longest), power, silenced: []);
+                    CrashAfter(
+                        context,
+                        process,
+                        context.Random.NextInRange(TimeSpan.Zero, maxDelay),
+                        losePower,
+                        cutLinks: []
+                    );
                     break;
                 case 1:
-                    CrashAfter(stage, process, stage.World.Profile.Flush.Max + longest, power, Silence(stage, process));
+                    CrashAfter(
+                        context,
+                        process,
+                        context.World.Profile.FlushLatency.Max + maxDelay,
+                        losePower,
+                        CutOutgoingLinks(context, process)
+                    );
                     break;
                 default:
-                    atDelivery.Add(process);
+                    crashOnFirstApply.Add(process);
                     break;
             }
         }
 
-        void DeliveryHook(MemberProcess process)
+        void OnFirstApply(MemberProcess process)
         {
-            if (atDelivery.Remove(process))
+            if (crashOnFirstApply.Remove(process))
             {
-                CrashAfter(stage, process, TimeSpan.Zero, power, silenced: []);
+                CrashAfter(context, process, TimeSpan.Zero, losePower, cutLinks: []);
             }
         }
 
-        watch.OnLeader += Hook;
-        watch.OnFirstDelivery += DeliveryHook;
+        observer.BecameLeader += OnBecameLeader;
+        observer.FirstEntryAppliedAsLeader += OnFirstApply;
         return () =>
         {
-            watch.OnLeader -= Hook;
-            watch.OnFirstDelivery -= DeliveryHook;
+            observer.BecameLeader -= OnBecameLeader;
+            observer.FirstEntryAppliedAsLeader -= OnFirstApply;
         };
     }
 
-    private static List<Link> Silence(Stage stage, MemberProcess process)
+    private static List<NetworkLink> CutOutgoingLinks(FaultContext context, MemberProcess process)
     {
-        List<Link> links = [.. stage.World.Network.From(process.Id)];
-        links.ForEach(link => link.Cut(holds: false));
+        List<NetworkLink> links = [.. context.World.Network.GetLinksFrom(process.Id)];
+        links.ForEach(link => link.Cut(buffersMessages: false));
         return links;
     }
 
     private static void CrashAfter(
-        Stage stage,
+        FaultContext context,
         MemberProcess process,
-        TimeSpan span,
-        bool power,
-        List<Link> silenced
-    ) => stage.World.Events.After(span, () =>
+        TimeSpan delay,
+        bool losePower,
+        List<NetworkLink> cutLinks
+    ) => context.World.Events.ScheduleAfter(delay, () =>
         {
-            silenced.ForEach(link => link.Heal());
-            if (!process.HasEnded && process.Member is { Order.Role: RaftRole.Leader })
+            cutLinks.ForEach(link => link.Heal());
+            if (!process.HasEnded && process.Member is { Raft.Role: RaftRole.Leader })
             {
-                stage.Strikes(process.Host);
-                CrashFaults.End(process.Host, power);
-                process.Host.StartAfter(stage.Span(5, 1200));
-                stage.Happened();
+                context.SetTarget(process.Host);
+                CrashFaults.CrashHost(process.Host, losePower);
+                process.Host.StartAfter(context.PickDuration(5, 1200));
+                context.RecordFault();
             }
         });
 }

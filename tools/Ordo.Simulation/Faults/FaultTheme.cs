@@ -20,7 +20,7 @@ internal sealed record FaultTheme(string Name, params IReadOnlyList<string> Kind
             "bad network"
         )
         {
-            IsAboutElections = true,
+            StressesElections = true,
             ElectionTimeout = TimeSpan.FromMilliseconds(80),
         },
         new(
@@ -59,7 +59,7 @@ internal sealed record FaultTheme(string Name, params IReadOnlyList<string> Kind
             "crash after a snapshot came"
         )
         {
-            IsAboutSnapshots = true,
+            StressesSnapshots = true,
         },
         new(
             "restarts",
@@ -77,35 +77,36 @@ internal sealed record FaultTheme(string Name, params IReadOnlyList<string> Kind
     /// <summary>
     /// Whether entries travel one by one, and pre-vote is often off, so that candidates of one term meet.
     /// </summary>
-    public bool IsAboutElections { get; init; }
+    public bool StressesElections { get; init; }
 
     /// <summary>
     /// Whether snapshots come so often that whoever is away for a second needs one, also a leader that was cut off and,
     /// often without a quorum check, goes on to fill its log.
     /// </summary>
-    public bool IsAboutSnapshots { get; init; }
+    public bool StressesSnapshots { get; init; }
 
     /// <summary>Whether other kinds come, too.</summary>
-    public bool IsMixed { get; init; } = true;
+    public bool IncludesOtherKinds { get; init; } = true;
 
     /// <summary>The shortest election time-out, if the theme wants one.</summary>
     public TimeSpan? ElectionTimeout { get; init; }
 
     /// <summary>How many members, if the theme wants a number.</summary>
-    public int? Members => Kinds.Count == 0 ? null : 3;
+    public int? MemberCount => Kinds.Count == 0 ? null : 3;
 
     /// <summary>The names of all themes.</summary>
     public static IEnumerable<string> Names => Themes.Select(theme => theme.Name);
 
     /// <summary>The theme of a name.</summary>
-    public static FaultTheme Named(string name) => Themes.Single(theme => theme.Name == name);
+    public static FaultTheme FromName(string name) => Themes.Single(theme => theme.Name == name);
 
     /// <summary>Draws the theme of a seed.</summary>
-    public static FaultTheme Draw(SeededRandom random) => Themes[random.Chance(0.3) ? 0 : random.Below(Themes.Length)];
+    public static FaultTheme PickRandom(SeededRandom random) =>
+        Themes[random.NextBool(0.3) ? 0 : random.Next(Themes.Length)];
 
     /// <summary>Draws the kind of one fault.</summary>
-    public FaultKind DrawKind(SeededRandom random) =>
-        Kinds.Count > 0 && (!IsMixed || random.Chance(0.7))
-            ? FaultKind.Named(Kinds[random.Below(Kinds.Count)])
-            : FaultKind.Drawn[random.Below(FaultKind.Drawn.Count)];
+    public FaultKind PickKind(SeededRandom random) =>
+        Kinds.Count > 0 && (!IncludesOtherKinds || random.NextBool(0.7))
+            ? FaultKind.FromName(Kinds[random.Next(Kinds.Count)])
+            : FaultKind.RandomKinds[random.Next(FaultKind.RandomKinds.Count)];
 }

@@ -6,114 +6,114 @@ internal static class NetworkFaults
     public static IReadOnlyList<FaultKind> Kinds { get; } =
     [
         new("partition", Partition),
-        new("leader cut off", stage => Isolate(stage, outwards: true, inwards: true)),
-        new("leader unheard", stage => Isolate(stage, outwards: true, inwards: false)),
-        new("leader deaf", stage => Isolate(stage, outwards: false, inwards: true)),
-        new("one link cut", OneLink),
-        new("connections reset", Resets),
-        new("bad network", Bad),
+        new("leader cut off", context => IsolateLeader(context, outbound: true, inbound: true)),
+        new("leader unheard", context => IsolateLeader(context, outbound: true, inbound: false)),
+        new("leader deaf", context => IsolateLeader(context, outbound: false, inbound: true)),
+        new("one link cut", CutOneLink),
+        new("connections reset", ResetConnections),
+        new("bad network", DegradeNetwork),
     ];
 
     /// <summary>The members are split into two groups by chance.</summary>
-    private static Action? Partition(Stage stage)
+    private static Action? Partition(FaultContext context)
     {
-        var hosts = stage.World.Hosts;
+        var hosts = context.World.Hosts;
         if (hosts.Count < 2)
         {
             return null;
         }
 
-        var side = hosts.ToDictionary(host => host.Id, _ => stage.Random.Chance(0.5));
+        var side = hosts.ToDictionary(host => host.Id, _ => context.Random.NextBool(0.5));
         side[hosts[0].Id] = true;
         side[hosts[1].Id] = false;
         var links =
             from a in hosts
             from b in hosts
             where side[a.Id] != side[b.Id]
-            select stage.World.Network[a.Id, b.Id];
-        return Cut(stage, [.. links]);
+            select context.World.Network[a.Id, b.Id];
+        return CutLinks(context, [.. links]);
     }
 
     /// <summary>
     /// The leader cannot be heard, or cannot hear, or both; sometimes its connections are closed as well, so that the
     /// others notice at once.
     /// </summary>
-    private static Action? Isolate(Stage stage, bool outwards, bool inwards)
+    private static Action? IsolateLeader(FaultContext context, bool outbound, bool inbound)
     {
-        if (stage.World.Hosts.Count < 2 || stage.Leader is not { } leader)
+        if (context.World.Hosts.Count < 2 || context.Leader is not { } leader)
         {
             return null;
         }
 
-        stage.Strikes(leader, asLeader: true);
-        var network = stage.World.Network;
+        context.SetTarget(leader, asLeader: true);
+        var network = context.World.Network;
         var links = network
-            .From(leader.Id)
-            .Where(_ => outwards)
-            .Concat(network.To(leader.Id).Where(_ => inwards))
+            .GetLinksFrom(leader.Id)
+            .Where(_ => outbound)
+            .Concat(network.GetLinksTo(leader.Id).Where(_ => inbound))
             .ToList();
-        var end = Cut(stage, links);
-        if (stage.Random.Chance(0.4))
+        var heal = CutLinks(context, links);
+        if (context.Random.NextBool(0.4))
         {
             links.ForEach(link => link.Reset());
         }
 
-        return end;
+        return heal;
     }
 
-    private static Action? OneLink(Stage stage)
+    private static Action? CutOneLink(FaultContext context)
     {
-        var hosts = stage.World.Hosts;
+        var hosts = context.World.Hosts;
         if (hosts.Count < 2)
         {
             return null;
         }
 
-        var from = stage.Random.Below(hosts.Count);
-        var to = (from + 1 + stage.Random.Below(hosts.Count - 1)) % hosts.Count;
-        return Cut(stage, [stage.World.Network[hosts[from].Id, hosts[to].Id]]);
+        var from = context.Random.Next(hosts.Count);
+        var to = (from + 1 + context.Random.Next(hosts.Count - 1)) % hosts.Count;
+        return CutLinks(context, [context.World.Network[hosts[from].Id, hosts[to].Id]]);
     }
 
-    private static Action? Resets(Stage stage)
+    private static Action? ResetConnections(FaultContext context)
     {
-        if (stage.World.Hosts.Count < 2 || stage.LeaderRather is not { } host)
+        if (context.World.Hosts.Count < 2 || context.LeaderOrRandomHost is not { } host)
         {
             return null;
         }
 
-        stage.Strikes(host);
+        context.SetTarget(host);
         foreach (
-            var link in stage
-                .World.Network.From(host.Id)
-                .Concat(stage.World.Network.To(host.Id))
-                .Where(_ => stage.Random.Chance(0.7))
+            var link in context
+                .World.Network.GetLinksFrom(host.Id)
+                .Concat(context.World.Network.GetLinksTo(host.Id))
+                .Where(_ => context.Random.NextBool(0.7))
         )
         {
             link.Reset();
         }
 
-        stage.Happened();
-        return Stage.Over;
+        context.RecordFault();
+        return FaultContext.NothingToHeal;
     }
 
-    private static Action? Bad(Stage stage)
+    private static Action? DegradeNetwork(FaultContext context)
     {
-        if (stage.World.Hosts.Count < 2)
+        if (context.World.Hosts.Count < 2)
         {
             return null;
         }
 
-        var network = stage.World.Network;
-        network.Profile = stage.World.Profile.Network.Worse(stage.Random);
-        stage.Happened();
-        return () => network.Profile = stage.World.Profile.Network;
+        var network = context.World.Network;
+        network.Profile = context.World.Profile.Network.Degrade(context.Random);
+        context.RecordFault();
+        return () => network.Profile = context.World.Profile.Network;
     }
 
-    private static Action Cut(Stage stage, List<Link> links)
+    private static Action CutLinks(FaultContext context, List<NetworkLink> links)
     {
-        var holds = stage.Random.Chance(0.4);
-        links.ForEach(link => link.Cut(holds));
-        stage.Happened();
+        var buffersMessages = context.Random.NextBool(0.4);
+        links.ForEach(link => link.Cut(buffersMessages));
+        context.RecordFault();
         return () => links.ForEach(link => link.Heal());
     }
 }

@@ -9,144 +9,149 @@ namespace Ordo.Simulation;
 /// </summary>
 internal static class ManualFaults
 {
-    private static readonly Dictionary<string, Action<World>> OfAll = new()
+    private static readonly Dictionary<string, Action<SimulationWorld>> ClusterFaults = new()
     {
         ["storm"] = world =>
             world.Network.Profile = world.Profile.Network with
             {
                 MaxDelay = 5 * world.Profile.Network.MaxDelay,
-                SlowChance = 0.05,
+                LatencySpikeChance = 0.05,
                 LossChance = 0.15,
-                TwiceChance = 0.1,
-                KeepsOrder = false,
+                DuplicateChance = 0.1,
+                PreservesOrder = false,
             },
         ["calm"] = world => world.Network.Profile = world.Profile.Network,
         ["heal"] = world => world.Network.Heal(),
     };
 
-    private static readonly Dictionary<string, Action<World, Host>> OfOne = new()
+    private static readonly Dictionary<string, Action<SimulationWorld, SimulatedHost>> HostFaults = new()
     {
         ["kill"] = (_, host) => host.Kill(),
         ["power"] = LosePower,
         ["start"] = (_, host) => host.Start(),
-        ["silence"] = (world, host) => world.Network.From(host.Id).ToList().ForEach(link => link.Cut(holds: false)),
+        ["silence"] = (world, host) =>
+            world.Network.GetLinksFrom(host.Id).ToList().ForEach(link => link.Cut(buffersMessages: false)),
         ["freeze"] = (_, host) => host.Process?.Pause(),
         ["thaw"] = (_, host) => host.Process?.Resume(),
-        ["slow"] = (_, host) => host.DiskSlowness = 50,
-        ["hang"] = (_, host) => host.DiskHangs = true,
+        ["slow"] = (_, host) => host.DiskLatencyFactor = 50,
+        ["hang"] = (_, host) => host.IsDiskHung = true,
         ["full"] = (_, host) => host.Disk.CapacityBytes = host.Disk.CapacityBytes - host.Disk.FreeBytes,
         ["lie"] = (_, host) =>
-            host.KeptByLyingDisk ??= host.Serving is { } process
-                ? (host.Disk.Copy(), CrashFaults.NewestIn(process))
+            host.LyingDiskDurableState ??= host.RunningProcess is { } process
+                ? (host.Disk.Copy(), CrashFaults.GetNewestPossibleRecord(process))
                 : null,
-        ["clock"] = SetWrong,
-        ["mend"] = Mend,
+        ["clock"] = SkewClock,
+        ["mend"] = RepairHost,
     };
 
-    private static readonly Dictionary<string, Action<Network, MemberId, MemberId>> OfTwo = new()
+    private static readonly Dictionary<string, Action<SimulatedNetwork, MemberId, MemberId>> LinkFaults = new()
     {
-        ["cut"] = (network, one, other) =>
+        ["cut"] = (network, first, second) =>
         {
-            network[one, other].Cut(holds: false);
-            network[other, one].Cut(holds: false);
+            network[first, second].Cut(buffersMessages: false);
+            network[second, first].Cut(buffersMessages: false);
         },
-        ["mute"] = (network, from, to) => network[from, to].Cut(holds: false),
-        ["join"] = (network, one, other) =>
+        ["mute"] = (network, from, to) => network[from, to].Cut(buffersMessages: false),
+        ["join"] = (network, first, second) =>
         {
-            network[one, other].Heal();
-            network[other, one].Heal();
+            network[first, second].Heal();
+            network[second, first].Heal();
         },
     };
 
     /// <summary>What a word stands for in a world.</summary>
     /// <exception cref="FormatException">There is no such thing, or no such member.</exception>
-    public static Action Read(World world, string what)
+    public static Action Parse(SimulationWorld world, string spec)
     {
-        var words = what.Split('-');
-        if (words.Length == 1 && OfAll.TryGetValue(words[0], out var all))
+        var parts = spec.Split('-');
+        if (parts.Length == 1 && ClusterFaults.TryGetValue(parts[0], out var clusterFault))
         {
-            return () => all(world);
-        }
-
-        if (words.Length == 2 && OfOne.TryGetValue(words[0], out var one) && HostOf(world, words[1]) is { } host)
-        {
-            return () => one(world, host);
+            return () => clusterFault(world);
         }
 
         if (
-            words.Length == 3
-            && OfTwo.TryGetValue(words[0], out var two)
-            && HostOf(world, words[1]) is { } from
-            && HostOf(world, words[2]) is { } to
+            parts.Length == 2
+            && HostFaults.TryGetValue(parts[0], out var hostFault)
+            && FindHost(world, parts[1]) is { } host
+        )
+        {
+            return () => hostFault(world, host);
+        }
+
+        if (
+            parts.Length == 3
+            && LinkFaults.TryGetValue(parts[0], out var linkFault)
+            && FindHost(world, parts[1]) is { } from
+            && FindHost(world, parts[2]) is { } to
             && from != to
         )
         {
-            return () => two(world.Network, from.Id, to.Id);
+            return () => linkFault(world.Network, from.Id, to.Id);
         }
 
         throw new FormatException(
-            $"'{what}' cannot be done to {world.Hosts.Count} members. There are: {string.Join(", ", OfOne.Keys.Select(verb => $"{verb}-1"))}, "
-                + $"{string.Join(", ", OfTwo.Keys.Select(verb => $"{verb}-1-2"))}, {string.Join(", ", OfAll.Keys)}."
+            $"'{spec}' cannot be done to {world.Hosts.Count} members. There are: {string.Join(", ", HostFaults.Keys.Select(name => $"{name}-1"))}, "
+                + $"{string.Join(", ", LinkFaults.Keys.Select(name => $"{name}-1-2"))}, {string.Join(", ", ClusterFaults.Keys)}."
         );
     }
 
-    private static Host? HostOf(World world, string number) =>
-        int.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out var place)
-        && place >= 1
-        && place <= world.Hosts.Count
-            ? world.Hosts[place - 1]
+    private static SimulatedHost? FindHost(SimulationWorld world, string number) =>
+        int.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out var memberNumber)
+        && memberNumber >= 1
+        && memberNumber <= world.Hosts.Count
+            ? world.Hosts[memberNumber - 1]
             : null;
 
     /// <summary>
     /// An hour ahead, and a tenth too fast. The promises hold while a minority of clocks is wrong: one more mends the
     /// first.
     /// </summary>
-    private static void SetWrong(World world, Host host)
+    private static void SkewClock(SimulationWorld world, SimulatedHost host)
     {
         if (
-            world.Hosts.Where(other => other != host && other.Clock.WallOffsetMs != 0).ToList() is { Count: > 0 } wrong
-            && wrong.Count >= (world.Hosts.Count - 1) / 2
+            world.Hosts.Where(other => other != host && other.Clock.WallOffsetMs != 0).ToList() is { Count: > 0 } skewed
+            && skewed.Count >= (world.Hosts.Count - 1) / 2
         )
         {
-            SetRight(world, wrong[0]);
+            ResetClock(world, skewed[0]);
         }
 
         host.Clock.WallOffsetMs = 3_600_000;
-        host.Clock.Drift(world.Events.Now, 100_000);
+        host.Clock.SetDrift(world.Events.Now, 100_000);
     }
 
     /// <summary>
     /// A disk that lied is an older copy of what it should be. The promises hold with one of those, and where all
     /// others remember what came since: any other time it was in luck.
     /// </summary>
-    private static void LosePower(World world, Host host)
+    private static void LosePower(SimulationWorld world, SimulatedHost host)
     {
-        var kept = host.KeptByLyingDisk;
-        host.KeptByLyingDisk = null;
+        var durableState = host.LyingDiskDurableState;
+        host.LyingDiskDurableState = null;
         host.LosePower();
-        if (kept is { } copy && CrashFaults.IsKnownAsOld(world, host, copy.Newest))
+        if (durableState is { } copy && CrashFaults.IsRollbackDetectable(world, host, copy.Newest))
         {
-            host.Mount(copy.Disk);
+            host.SwapDirectory(copy.Disk);
         }
     }
 
-    private static void SetRight(World world, Host host)
+    private static void ResetClock(SimulationWorld world, SimulatedHost host)
     {
         host.Clock.WallOffsetMs = 0;
-        host.Clock.Drift(world.Events.Now, 0);
+        host.Clock.SetDrift(world.Events.Now, 0);
     }
 
-    private static void Mend(World world, Host host)
+    private static void RepairHost(SimulationWorld world, SimulatedHost host)
     {
-        SetRight(world, host);
-        if (host.HasForeignDirectory)
+        ResetClock(world, host);
+        if (host.HasSwappedDirectory)
         {
-            host.BringDirectoryBack();
+            host.RestoreOriginalDirectory();
         }
 
-        host.KeptByLyingDisk = null;
-        host.DiskSlowness = 1;
-        host.DiskHangs = false;
+        host.LyingDiskDurableState = null;
+        host.DiskLatencyFactor = 1;
+        host.IsDiskHung = false;
         host.Disk.CapacityBytes = long.MaxValue;
     }
 }

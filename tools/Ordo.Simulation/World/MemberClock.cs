@@ -11,13 +11,13 @@ internal sealed class MemberClock(Instant start)
     /// <summary>
     /// The first of October 2026 in Unix milliseconds: any day will do, as long as it is always the same.
     /// </summary>
-    private const long WallAtZeroMs = 1_790_812_800_000;
+    private const long WallClockStartMs = 1_790_812_800_000;
 
     private const long Million = 1_000_000;
 
-    private Instant _world;
-    private Instant _local = start;
-    private long _partsPerMillion;
+    private Instant _baseWorldTime;
+    private Instant _baseLocalTime = start;
+    private long _driftPartsPerMillion;
 
     /// <summary>How far the wall clock is off, in milliseconds.</summary>
     public long WallOffsetMs { get; set; }
@@ -25,27 +25,33 @@ internal sealed class MemberClock(Instant start)
     /// <summary>
     /// What the monotonic clock shows at an instant of the world that is not before the last change of its rate.
     /// </summary>
-    public Instant Local(Instant world) =>
-        new(_local.Microseconds + (world.Microseconds - _world.Microseconds) * (Million + _partsPerMillion) / Million);
+    public Instant ToLocalTime(Instant worldTime) =>
+        new(
+            _baseLocalTime.Microseconds
+                + (worldTime.Microseconds - _baseWorldTime.Microseconds) * (Million + _driftPartsPerMillion) / Million
+        );
 
     /// <summary>
     /// The first instant of the world at which the monotonic clock shows an instant, if its rate stays as it is.
     /// </summary>
-    public Instant World(Instant local)
+    public Instant ToWorldTime(Instant localTime)
     {
-        var rate = Million + _partsPerMillion;
-        var span = Math.Min(local.Microseconds - _local.Microseconds, Instant.Forever.Microseconds / (2 * Million));
-        return new Instant(_world.Microseconds + ((span * Million + rate - 1) / rate));
+        var rate = Million + _driftPartsPerMillion;
+        var elapsed = Math.Min(
+            localTime.Microseconds - _baseLocalTime.Microseconds,
+            Instant.DistantFuture.Microseconds / (2 * Million)
+        );
+        return new Instant(_baseWorldTime.Microseconds + ((elapsed * Million + rate - 1) / rate));
     }
 
     /// <summary>What the wall clock shows.</summary>
-    public long WallMs(Instant world) => WallAtZeroMs + (world.Microseconds / 1000) + WallOffsetMs;
+    public long GetWallClockMs(Instant worldTime) => WallClockStartMs + (worldTime.Microseconds / 1000) + WallOffsetMs;
 
     /// <summary>From now on the monotonic clock runs fast (or slow, below 0) by so many parts in a million.</summary>
-    public void Drift(Instant now, long partsPerMillion)
+    public void SetDrift(Instant now, long partsPerMillion)
     {
-        _local = Local(now);
-        _world = now;
-        _partsPerMillion = partsPerMillion;
+        _baseLocalTime = ToLocalTime(now);
+        _baseWorldTime = now;
+        _driftPartsPerMillion = partsPerMillion;
     }
 }

@@ -15,46 +15,46 @@ namespace Ordo.Simulation;
 internal sealed class MemberProcess
 {
     /// <summary>As in production: the most inputs of one turn.</summary>
-    private const int MaxInputsPerTurn = 4096;
+    private const int MaxInputsPerStep = 4096;
 
-    private const string IdentityName = "member";
+    private const string IdentityFileName = "member";
 
-    private readonly World _world;
+    private readonly SimulationWorld _world;
     private readonly SeededRandom _random;
-    private readonly Dictionary<long, Attempt> _clients = [];
-    private readonly List<Action> _afterPause = [];
+    private readonly Dictionary<long, RequestAttempt> _pendingAttempts = [];
+    private readonly List<Action> _deferredActions = [];
     private List<MemberInput> _inbox = [];
-    private List<MemberInput> _turning = [];
+    private List<MemberInput> _stepInputs = [];
     private MemberStorage? _storage;
-    private LogWork? _log;
-    private SnapshotWork? _snapshots;
-    private Instant _armed = Instant.Forever;
-    private bool _turnComes;
-    private bool _opens;
+    private SimulatedLogWorker? _logWorker;
+    private SimulatedSnapshotWorker? _snapshotWorker;
+    private Instant _timerDueAt = Instant.DistantFuture;
+    private bool _isStepScheduled;
+    private bool _isOpenStarted;
 
-    public MemberProcess(World world, Host host)
+    public MemberProcess(SimulationWorld world, SimulatedHost host)
     {
         _world = world;
         Host = host;
-        _random = world.RandomFor($"process {host.Id} {world.Counters.Starts}");
-        Formation = LoadFormation();
+        _random = world.CreateRandom($"process {host.Id} {world.Counters.ProcessStarts}");
+        Bootstrap = LoadBootstrapMachine();
     }
 
     public MemberId Id => Host.Id;
 
     /// <summary>The same with its life.</summary>
-    public MemberId Self => Formation.Identity.Id;
+    public MemberId IdWithGeneration => Bootstrap.Identity.Id;
 
-    public Host Host { get; }
+    public SimulatedHost Host { get; }
 
     /// <summary>Whether the directory belongs to the cluster (PROMISES 9).</summary>
-    public Formation Formation { get; }
+    public BootstrapMachine Bootstrap { get; }
 
     /// <summary>The member, once the directory is part of a cluster and has been read.</summary>
     public Member? Member { get; private set; }
 
     /// <summary>What orders for the member, if the others do not.</summary>
-    public ICarrier? Carrier { get; private set; }
+    public ISimulatedLogBackend? Backend { get; private set; }
 
     /// <summary>Whether this process is gone.</summary>
     public bool HasEnded { get; private set; }
@@ -63,118 +63,126 @@ internal sealed class MemberProcess
     public bool IsPaused { get; private set; }
 
     /// <summary>Whether a peer gets an answer from the peer port.</summary>
-    public bool CanGreet => !HasEnded && !IsPaused;
+    public bool CanHandshake => !HasEnded && !IsPaused;
 
     /// <summary>What the disk of this process says of another member.</summary>
-    public Incarnation Remembers(MemberId member) => _log?.Noted.Of(member) ?? default;
+    public IncarnationRecord GetPeerIncarnation(MemberId member) =>
+        _logWorker?.FlushedMetadata.GetPeerIncarnation(member) ?? default;
 
     /// <summary>What this process greets a peer with.</summary>
-    public Hello HelloTo(MemberId peer) =>
-        AsKnown(Formation.HelloTo(peer, Member?.Notes.Of(peer))) with
+    public Handshake BeginHandshake(MemberId peer) =>
+        LimitToSupportedLevel(Bootstrap.BeginHandshake(peer, Member?.Metadata.GetPeerIncarnation(peer))) with
         {
-            Level = Host.Level,
+            MaxFeatureLevel = Host.SupportedFeatureLevel,
         };
 
     /// <summary>A program of before neither says nor hears that a directory is damaged.</summary>
-    private Hello AsKnown(Hello hello) =>
-        hello with
+    private Handshake LimitToSupportedLevel(Handshake handshake) =>
+        handshake with
         {
-            IsDamaged = hello.IsDamaged && Host.Level >= FeatureLevel.Restores,
+            IsCorrupt = handshake.IsCorrupt && Host.SupportedFeatureLevel >= FeatureLevel.Restores,
         };
 
     /// <summary>Takes a peer's greeting, and gives why the connection is of no use.</summary>
-    public Refusal? Take(Hello hello)
+    public HandshakeRejection? HandleHandshake(Handshake handshake)
     {
-        hello = AsKnown(hello);
-        Formation.FlushedRecord = Member?.FlushedRecord ?? 0;
-        var roster = Formation.Identity.Roster;
-        var refusal = Formation.Take(hello);
-        FormationMoved();
-        if (roster != Formation.Identity.Roster)
+        handshake = LimitToSupportedLevel(handshake);
+        Bootstrap.FlushedRecord = Member?.FlushedRecord ?? 0;
+        var configuration = Bootstrap.Identity.Configuration;
+        var rejection = Bootstrap.HandleHandshake(handshake);
+        OnBootstrapStateChanged();
+        if (configuration != Bootstrap.Identity.Configuration)
         {
-            RosterChanged();
+            OnConfigurationChanged();
         }
 
-        if (refusal is null or { IsForLeader: true })
+        if (rejection is null or { ShouldNotifyLeader: true })
         {
-            Post(new GreetedInput(hello));
+            Post(new HandshakeInput(handshake));
         }
 
-        return refusal;
+        return rejection;
     }
 
     /// <summary>The member has applied a roster.</summary>
-    private void Follow(Roster roster)
+    private void ApplyConfiguration(ClusterConfiguration configuration)
     {
-        Formation.Follow(roster);
-        FormationMoved();
-        RosterChanged();
+        Bootstrap.UpdateConfiguration(configuration);
+        OnBootstrapStateChanged();
+        OnConfigurationChanged();
     }
 
     /// <summary>Another roster counts: it is kept, and who does not belong to it any more is cut off.</summary>
-    private void RosterChanged()
+    private void OnConfigurationChanged()
     {
-        if (!HasEnded && Formation.State == FormationState.Formed && OnDisk(() => Keep(Host.Disk, Formation.Identity)))
+        if (
+            !HasEnded
+            && Bootstrap.State == BootstrapState.Bootstrapped
+            && TryRunDiskOperation(() => SaveIdentity(Host.Disk, Bootstrap.Identity))
+        )
         {
-            _world.Network.Follow(this, Formation.Identity.Roster!);
+            _world.Network.OnConfigurationChanged(this, Bootstrap.Identity.Configuration!);
         }
     }
 
     /// <summary>The monotonic clock as this process sees it.</summary>
-    public Instant Now => Host.Clock.Local(_world.Events.Now);
+    public Instant Now => Host.Clock.ToLocalTime(_world.Events.Now);
 
     /// <summary>Makes a directory's identity durable.</summary>
-    public static void Keep(IDisk disk, DirectoryIdentity identity)
+    public static void SaveIdentity(IDisk disk, DirectoryIdentity identity)
     {
         var writer = new ByteWriter();
-        RosterCodec.Write(writer, identity);
-        SmallFile.Save(disk, IdentityName, writer.Written);
+        ClusterConfigurationCodec.Write(writer, identity);
+        AtomicFile.Save(disk, IdentityFileName, writer.WrittenSpan);
     }
 
     /// <summary>Starts: the peers are dialed, and the log is read once the cluster is formed.</summary>
     public void Start()
     {
-        _world.Trace.Line($"M{Id} starts, {Formation.State}");
-        if (!OnDisk(() => Keep(Host.Disk, Formation.Identity)))
+        _world.Trace.WriteLine($"M{Id} starts, {Bootstrap.State}");
+        if (!TryRunDiskOperation(() => SaveIdentity(Host.Disk, Bootstrap.Identity)))
         {
             return;
         }
 
-        FormationMoved();
-        if (_world.Carrier is null)
+        OnBootstrapStateChanged();
+        if (_world.BackendFactory is null)
         {
-            _world.Network.Started(this);
+            _world.Network.OnProcessStarted(this);
         }
     }
 
     /// <summary>Formation may have learned something: it is kept, and a formed member is opened.</summary>
-    private void FormationMoved()
+    private void OnBootstrapStateChanged()
     {
-        if (Formation.State == FormationState.OldCopy && !HasEnded)
+        if (Bootstrap.State == BootstrapState.RolledBack && !HasEnded)
         {
-            if (OnDisk(() => Keep(Host.Disk, Formation.Identity)))
+            if (TryRunDiskOperation(() => SaveIdentity(Host.Disk, Bootstrap.Identity)))
             {
-                Host.IsOldCopy();
+                Host.HandleRollbackDetected();
             }
         }
-        else if (Formation.State == FormationState.Removed && !HasEnded)
+        else if (Bootstrap.State == BootstrapState.Removed && !HasEnded)
         {
-            Host.IsRemoved();
+            Host.HandleMemberRemoved();
         }
-        else if (Formation.State == FormationState.Replaced && !HasEnded)
+        else if (Bootstrap.State == BootstrapState.Replaced && !HasEnded)
         {
-            Host.IsReplaced();
+            Host.HandleMemberReplaced();
         }
 
-        if (HasEnded || _opens || Formation.State != FormationState.Formed)
+        if (HasEnded || _isOpenStarted || Bootstrap.State != BootstrapState.Bootstrapped)
         {
             return;
         }
 
-        _opens = true;
-        if (OnDisk(() => Keep(Host.Disk, Formation.Identity)))
+        _isOpenStarted = true;
+        if (TryRunDiskOperation(() => SaveIdentity(Host.Disk, Bootstrap.Identity)))
         {
-            LaterOnDisk(_random.Between(TimeSpan.FromMicroseconds(200), TimeSpan.FromMilliseconds(30)), OpenMember);
+            ScheduleDiskOperation(
+                _random.NextInRange(TimeSpan.FromMicroseconds(200), TimeSpan.FromMilliseconds(30)),
+                OpenMember
+            );
         }
     }
 
@@ -184,53 +192,53 @@ internal sealed class MemberProcess
         if (!HasEnded)
         {
             _inbox.Add(input);
-            ComeToTurn();
+            ScheduleStep();
         }
     }
 
     /// <summary>Hands a client's request to the member.</summary>
-    public void Submit(Attempt attempt, MemberInput input)
+    public void Submit(RequestAttempt attempt, MemberInput input)
     {
-        _clients[attempt.Number] = attempt;
+        _pendingAttempts[attempt.Number] = attempt;
         Post(input);
     }
 
     /// <summary>A client has its answer.</summary>
-    public void Answered(Attempt attempt) => _clients.Remove(attempt.Number);
+    public void RemoveAttempt(RequestAttempt attempt) => _pendingAttempts.Remove(attempt.Number);
 
     /// <summary>
     /// Lets something happen in this process after a span of the world's time; not at all when it has ended, later when
     /// it is paused.
     /// </summary>
-    public void Later(TimeSpan span, Action what) => _world.Events.After(span, () => WhenRunning(what));
+    public void Schedule(TimeSpan delay, Action action) => _world.Events.ScheduleAfter(delay, () => RunOrDefer(action));
 
     /// <summary>The same for what needs the disk, which may take no orders then.</summary>
-    public void LaterOnDisk(TimeSpan span, Action what) =>
-        Later(span, () => Host.OnceDiskAnswers(() => WhenRunning(what)));
+    public void ScheduleDiskOperation(TimeSpan delay, Action action) =>
+        Schedule(delay, () => Host.RunWhenDiskResponds(() => RunOrDefer(action)));
 
     /// <summary>Does something to the disk. False when the process ended of it.</summary>
-    public bool OnDisk(Action what)
+    public bool TryRunDiskOperation(Action action)
     {
         try
         {
-            what();
+            action();
             return true;
         }
-        catch (IOException) when (Host.PowerFailsInDisk)
+        catch (IOException) when (Host.LosesPowerOnDiskError)
         {
-            Host.PowerFailed();
+            Host.HandlePowerFailure();
         }
-        catch (DiskFullException full)
+        catch (DiskFullException exception)
         {
-            Abandon();
-            Host.Stopped(full.Message);
+            StopMember();
+            Host.HandleProcessExit(exception.Message);
         }
-        catch (IOException failure) when (Host.DiskMayFail)
+        catch (IOException failure) when (Host.IsDiskErrorInjected)
         {
-            _world.Counters.StopsByDisk++;
+            _world.Counters.StopsOnDiskError++;
             Host.OnDiskFailed?.Invoke();
-            Abandon();
-            Host.Stopped(failure.Message);
+            StopMember();
+            Host.HandleProcessExit(failure.Message);
         }
         catch (Exception failure)
             when (failure
@@ -241,7 +249,11 @@ internal sealed class MemberProcess
                         or ArgumentException
             )
         {
-            throw new Violation("MembersStand", $"M{Id} stops without a reason: {failure.Message}", failure);
+            throw new InvariantViolationException(
+                "MembersStand",
+                $"M{Id} stops without a reason: {failure.Message}",
+                failure
+            );
         }
 
         return false;
@@ -259,11 +271,11 @@ internal sealed class MemberProcess
         }
 
         IsPaused = false;
-        var waiting = _afterPause.ToArray();
-        _afterPause.Clear();
-        foreach (var what in waiting)
+        var deferred = _deferredActions.ToArray();
+        _deferredActions.Clear();
+        foreach (var action in deferred)
         {
-            WhenRunning(what);
+            RunOrDefer(action);
         }
     }
 
@@ -271,58 +283,63 @@ internal sealed class MemberProcess
     /// The last steps of a graceful stop: who waits is told, and the log is closed as it should be. False when the
     /// process ended of it.
     /// </summary>
-    public bool Finish()
+    public bool StopGracefully()
     {
-        Abandon();
-        return _log!.Finish();
+        StopMember();
+        return _logWorker!.Drain();
     }
 
     /// <summary>The member stops: who waits is told.</summary>
-    private void Abandon()
+    private void StopMember()
     {
         if (Member is { } member)
         {
-            member.Abandon().Answer(member.State);
+            member.Stop().InvokeCallbacks(member.State);
         }
     }
 
     /// <summary>The process is gone; its clients see their connections close.</summary>
-    public void End()
+    public void Terminate()
     {
         HasEnded = true;
-        foreach (var client in _clients.Values.ToArray())
+        foreach (var attempt in _pendingAttempts.Values.ToArray())
         {
-            client.ConnectionLost();
+            attempt.OnConnectionLost();
         }
 
-        _clients.Clear();
+        _pendingAttempts.Clear();
     }
 
     /// <summary>Hands over leadership, as the first step of a graceful stop.</summary>
-    public void HandOver() => Post(new TransferInput());
+    public void TransferLeadership() => Post(new TransferLeadershipInput());
 
-    private Formation LoadFormation()
+    private BootstrapMachine LoadBootstrapMachine()
     {
-        IReadOnlyList<MemberId> members = _world.Carrier is null
+        IReadOnlyList<MemberId> members = _world.BackendFactory is null
             ? _world.Members
-            : [.. _world.Members, Formation.Carrier];
+            : [.. _world.Members, BootstrapMachine.ExternalBackendId];
         var identity =
-            SmallFile.TryLoad(Host.Disk, IdentityName) is { } bytes
-                ? RosterCodec.TryRead(bytes)
-                    ?? throw new Violation("MembersStand", $"the identity of M{Id} cannot be read")
-            : _world.Carrier is not null
-                ? Formation.Under("simulated", members, new DirectoryIdentity(Id, _world.NewGuid(), Roster: null))
-            : _world.Profile.FormsByName && !Host.IsNew ? Formation.ByName("simulated", _world.Members, Id)
-            : new DirectoryIdentity(Id, _world.NewGuid(), Roster: null);
-        return new Formation(members, identity, bootstrap: !Host.IsNew, _world.NewGuid());
+            AtomicFile.TryLoad(Host.Disk, IdentityFileName) is { } bytes
+                ? ClusterConfigurationCodec.TryRead(bytes)
+                    ?? throw new InvariantViolationException("MembersStand", $"the identity of M{Id} cannot be read")
+            : _world.BackendFactory is not null
+                ? BootstrapMachine.CreateExternalBackendIdentity(
+                    "simulated",
+                    members,
+                    new DirectoryIdentity(Id, _world.NewGuid(), Configuration: null)
+                )
+            : _world.Profile.BootstrapsByClusterName && !Host.HasReplacementDisk
+                ? BootstrapMachine.CreateNamedIdentity("simulated", _world.Members, Id)
+            : new DirectoryIdentity(Id, _world.NewGuid(), Configuration: null);
+        return new BootstrapMachine(members, identity, bootstrap: !Host.HasReplacementDisk, _world.NewGuid());
     }
 
     private void OpenMember()
     {
-        _world.Watch.Formed(this);
-        if (OnDisk(OpenStorage) && _storage is { } storage && OnDisk(KeepStart))
+        _world.Observer.OnBootstrapped(this);
+        if (TryRunDiskOperation(OpenStorage) && _storage is { } storage && TryRunDiskOperation(SaveStartupIdentity))
         {
-            Run(storage);
+            StartMember(storage);
         }
     }
 
@@ -333,184 +350,192 @@ internal sealed class MemberProcess
         {
             _storage = MemberStorage.Open(
                 Host.Disk,
-                new LogIdentity(Formation.Identity.Roster!.Cluster, Id),
-                _world.Profile.WalOptions(),
-                (uint)_random.NextBits(),
-                Incarnation.FirstBoot(Formation.Identity.Id)
+                new StorageIdentity(Bootstrap.Identity.Configuration!.ClusterId, Id),
+                _world.Profile.CreateWalOptions(),
+                (uint)_random.NextUInt64(),
+                IncarnationRecord.GetBaseIncarnation(Bootstrap.Identity.Id)
             );
         }
-        catch (DamagedException damage) when (Host.IsDamaged && Formation.TryAskForAnother())
+        catch (CorruptFileException exception) when (Host.IsDiskCorrupt && Bootstrap.TryRequestReplacement())
         {
-            _world.Counters.DamagedAtStart++;
-            _world.Trace.Line($"M{Id} asks for a new directory: {damage.Finding}");
+            _world.Counters.CorruptionsAtStartup++;
+            _world.Trace.WriteLine($"M{Id} asks for a new directory: {exception.Summary}");
         }
     }
 
-    private void KeepStart()
+    private void SaveStartupIdentity()
     {
-        var identity = Formation.IdentityFor(_storage!.Recovered.Start);
-        Keep(Host.Disk, identity);
-        Formation.Opened(identity);
+        var identity = Bootstrap.CreateIdentityForStart(_storage!.RecoveredState.IncarnationRecord);
+        SaveIdentity(Host.Disk, identity);
+        Bootstrap.OnStorageOpened(identity);
     }
 
-    private void Run(MemberStorage storage)
+    private void StartMember(MemberStorage storage)
     {
-        _log = new LogWork(_world, this, storage);
-        _snapshots = new SnapshotWork(_world, this, storage, _log);
-        _log.Start();
-        _world.Watch.Started(this, storage.Recovered);
+        _logWorker = new SimulatedLogWorker(_world, this, storage);
+        _snapshotWorker = new SimulatedSnapshotWorker(_world, this, storage, _logWorker);
+        _logWorker.Start();
+        _world.Observer.OnRecovered(this, storage.RecoveredState);
         Member = new Member(
-            _world.Profile.MemberOptions(Formation.Identity),
-            storage.Recovered,
-            _random.NextBits(),
-            Time
+            _world.Profile.CreateMemberOptions(Bootstrap.Identity),
+            storage.RecoveredState,
+            _random.NextUInt64(),
+            CurrentStepTime
         );
-        Carrier = _world.Carrier?.Invoke(this, storage.Recovered);
-        _world.Trace.Line(
-            $"M{Id} runs as boot {Member.Boot} in term {Member.Order.Term}, log ..{Member.Order.LastIndex}"
+        Backend = _world.BackendFactory?.Invoke(this, storage.RecoveredState);
+        _world.Trace.WriteLine(
+            $"M{Id} runs as boot {Member.Incarnation} in term {Member.Raft.Term}, log ..{Member.Raft.LastIndex}"
         );
-        ComeToTurn();
+        ScheduleStep();
     }
 
-    private void ComeToTurn()
+    private void ScheduleStep()
     {
-        if (!_turnComes && Member is not null)
+        if (!_isStepScheduled && Member is not null)
         {
-            _turnComes = true;
-            Later(_random.Between(TimeSpan.FromMicroseconds(4), TimeSpan.FromMicroseconds(60)), Turn);
+            _isStepScheduled = true;
+            Schedule(_random.NextInRange(TimeSpan.FromMicroseconds(4), TimeSpan.FromMicroseconds(60)), Step);
         }
     }
 
-    private void Turn()
+    private void Step()
     {
         var member = Member!;
-        _turnComes = false;
-        (_turning, _inbox) = (_inbox, _turning);
-        if (_turning.Count > MaxInputsPerTurn)
+        _isStepScheduled = false;
+        (_stepInputs, _inbox) = (_inbox, _stepInputs);
+        if (_stepInputs.Count > MaxInputsPerStep)
         {
-            _inbox.AddRange(_turning[MaxInputsPerTurn..]);
-            _turning.RemoveRange(MaxInputsPerTurn, _turning.Count - MaxInputsPerTurn);
+            _inbox.AddRange(_stepInputs[MaxInputsPerStep..]);
+            _stepInputs.RemoveRange(MaxInputsPerStep, _stepInputs.Count - MaxInputsPerStep);
         }
 
-        var time = Time;
+        var time = CurrentStepTime;
         var now = time.Now;
-        var effects = Guard(() => member.Turn(time, CollectionsMarshal.AsSpan(_turning)));
-        _world.Counters.Turns++;
-        _turning.Clear();
-        Send(effects);
+        var effects = RunCheckingInvariants(() => member.Step(time, CollectionsMarshal.AsSpan(_stepInputs)));
+        _world.Counters.Steps++;
+        _stepInputs.Clear();
+        PersistAndSend(effects);
         if (HasEnded)
         {
             return; // Of a disk that failed.
         }
 
-        Guard(() =>
+        RunCheckingInvariants(() =>
         {
-            member.EndTurn();
+            member.EndStep();
             return effects;
         });
-        _world.Watch.Turned(this, member, effects);
-        effects.Answer(member.State);
-        _snapshots!.Take(effects);
-        if (effects.Roster is { } roster)
+        _world.Observer.OnStepCompleted(this, member, effects);
+        effects.InvokeCallbacks(member.State);
+        _snapshotWorker!.EnqueueJobs(effects);
+        if (effects.NewConfiguration is { } configuration)
         {
-            Later(_random.Between(TimeSpan.Zero, TimeSpan.FromMilliseconds(5)), () => Follow(roster));
+            Schedule(_random.NextInRange(TimeSpan.Zero, TimeSpan.FromMilliseconds(5)), () =>
+                ApplyConfiguration(configuration)
+            );
         }
 
-        if (effects.NextTurn <= now || _inbox.Count > 0)
+        if (effects.NextStepAt <= now || _inbox.Count > 0)
         {
-            ComeToTurn();
+            ScheduleStep();
         }
         else
         {
-            Arm(effects.NextTurn);
+            ArmTimer(effects.NextStepAt);
         }
     }
 
-    private TurnTime Time => new(Now, Math.Max(0, Host.Clock.WallMs(_world.Events.Now)));
+    private StepTime CurrentStepTime => new(Now, Math.Max(0, Host.Clock.GetWallClockMs(_world.Events.Now)));
 
     /// <summary>A member that stops by itself is a broken promise.</summary>
-    private MemberEffects Guard(Func<MemberEffects> turn)
+    private MemberEffects RunCheckingInvariants(Func<MemberEffects> step)
     {
         try
         {
-            return turn();
+            return step();
         }
-        catch (Exception broken)
-            when (broken
-                    is OrderInvariantException
+        catch (Exception exception)
+            when (exception
+                    is RaftInvariantException
                         or MemberInvariantException
                         or StateCorruptException
                         or MalformedCommandException
             )
         {
-            throw new Violation("MembersStand", $"M{Id} stops by itself: {broken.Message}", broken);
+            throw new InvariantViolationException(
+                "MembersStand",
+                $"M{Id} stops by itself: {exception.Message}",
+                exception
+            );
         }
     }
 
     /// <summary>As in production: written and sent before the turn ends.</summary>
-    private void Send(MemberEffects effects)
+    private void PersistAndSend(MemberEffects effects)
     {
-        if (Carrier is not null)
+        if (Backend is not null)
         {
-            SendTo(Carrier, effects);
+            SendToBackend(Backend, effects);
             return;
         }
 
-        if (effects.Persist is { } record)
+        if (effects.RecordToPersist is { } record)
         {
-            _log!.Write(record);
+            _logWorker!.Write(record);
         }
 
         foreach (var (to, message) in effects.Messages.Where(message => message.To.Value != Id.Value)) // Nobody reaches an earlier life of itself.
         {
-            _world.Network[Id, to.Number].Send(this, to, message);
+            _world.Network[Id, to.WithoutGeneration].Send(this, to, message);
         }
     }
 
-    private void SendTo(ICarrier carrier, MemberEffects effects)
+    private void SendToBackend(ISimulatedLogBackend backend, MemberEffects effects)
     {
-        if (effects.Persist is { } record)
+        if (effects.RecordToPersist is { } record)
         {
-            Post(new PersistedInput(record.Batch.Mark, Member!.FlushedRecord, HasRoom: true));
+            Post(new PersistedInput(record.Batch.PersistId, Member!.FlushedRecord, HasFreeSpace: true));
         }
 
-        foreach (var (_, message) in effects.Messages.Where(message => message.To == Formation.Carrier))
+        foreach (
+            var (_, message) in effects.Messages.Where(message => message.To == BootstrapMachine.ExternalBackendId)
+        )
         {
-            carrier.Send(message);
+            backend.Send(message);
         }
     }
 
     /// <summary>
     /// As in production, the timer is only ever set to an earlier instant; a turn too many does no harm.
     /// </summary>
-    private void Arm(Instant next)
+    private void ArmTimer(Instant next)
     {
-        if (next < _armed)
+        if (next < _timerDueAt)
         {
-            _armed = next;
-            _world.Events.At(Host.Clock.World(next), () => WhenRunning(() => Wake(next)));
+            _timerDueAt = next;
+            _world.Events.ScheduleAt(Host.Clock.ToWorldTime(next), () => RunOrDefer(() => OnTimer(next)));
         }
     }
 
-    private void Wake(Instant armed)
+    private void OnTimer(Instant dueAt)
     {
-        if (_armed != armed)
+        if (_timerDueAt != dueAt)
         {
             return;
         }
 
-        _armed = Instant.Forever;
-        if (Now < armed)
+        _timerDueAt = Instant.DistantFuture;
+        if (Now < dueAt)
         {
-            Arm(armed); // The clock has become slower meanwhile.
+            ArmTimer(dueAt); // The clock has become slower meanwhile.
         }
         else
         {
-            ComeToTurn();
+            ScheduleStep();
         }
     }
 
-    private void WhenRunning(Action what)
+    private void RunOrDefer(Action action)
     {
         if (HasEnded)
         {
@@ -519,11 +544,11 @@ internal sealed class MemberProcess
 
         if (IsPaused)
         {
-            _afterPause.Add(what);
+            _deferredActions.Add(action);
         }
         else
         {
-            what();
+            action();
         }
     }
 }

@@ -6,13 +6,13 @@ internal static class Repository
     /// <summary>
     /// The root of the repository: the first folder above the program that holds <c>Directory.Packages.props</c>.
     /// </summary>
-    public static string Root { get; } = Find();
+    public static string Root { get; } = FindRoot();
 
     /// <summary>A folder for what is written, below <c>artifacts</c>.</summary>
-    public static string Artifacts(string name) =>
+    public static string CreateArtifactsDirectory(string name) =>
         Directory.CreateDirectory(Path.Combine(Root, "artifacts", name)).FullName;
 
-    private static string Find()
+    private static string FindRoot()
     {
         var folder = new DirectoryInfo(AppContext.BaseDirectory);
         while (folder is not null && !File.Exists(Path.Combine(folder.FullName, "Directory.Packages.props")))

@@ -7,78 +7,78 @@ namespace Ordo.Simulator;
 internal sealed class RunTotals
 {
     /// <summary>From so many seeds on, each kind of fault must have happened.</summary>
-    private const int SeedsForAllKinds = 100;
+    private const int MinSeedsForCoverageCheck = 100;
 
     /// <summary>Events without which a run shows too little.</summary>
-    public static readonly string[] Needed =
+    public static readonly string[] RequiredCounters =
     [
-        nameof(Counters.RestartsFromSnapshot),
-        nameof(Counters.Restores),
-        nameof(Counters.RequestsFenced),
-        nameof(Counters.ReadsAtFaultyLeader),
-        nameof(Counters.ReadsAfterFaultyLeader),
-        nameof(Counters.LocalReads),
-        nameof(Counters.Repeated),
-        nameof(Counters.SnapshotsInstalled),
-        nameof(Counters.SegmentsReleased),
-        nameof(Counters.CommandsNotDone),
-        nameof(Counters.CommandsUnknown),
-        nameof(Counters.MessagesRead),
-        nameof(Counters.HistoriesGone),
-        nameof(Counters.CheckpointsLoaded),
-        nameof(Counters.NumbersArchived),
+        nameof(SimulationCounters.RestartsFromSnapshot),
+        nameof(SimulationCounters.Restores),
+        nameof(SimulationCounters.RequestsFenced),
+        nameof(SimulationCounters.ReadsDuringLeaderFault),
+        nameof(SimulationCounters.ReadsAfterLeaderFault),
+        nameof(SimulationCounters.LocalReads),
+        nameof(SimulationCounters.ResultsReplayed),
+        nameof(SimulationCounters.SnapshotsInstalled),
+        nameof(SimulationCounters.SegmentsReleased),
+        nameof(SimulationCounters.CommandsUnavailable),
+        nameof(SimulationCounters.CommandsWithUnknownOutcome),
+        nameof(SimulationCounters.MessagesRead),
+        nameof(SimulationCounters.OffsetOutOfRangeReads),
+        nameof(SimulationCounters.CheckpointsLoaded),
+        nameof(SimulationCounters.NumbersArchived),
     ];
 
     private static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(10);
 
     private readonly Lock _lock = new();
-    private readonly Counters _counters = new();
+    private readonly SimulationCounters _counters = new();
     private readonly Dictionary<string, long> _faults = [];
     private readonly Dictionary<string, int> _violations = [];
-    private readonly Stopwatch _clock = Stopwatch.StartNew();
-    private TimeSpan _simulated;
-    private TimeSpan _told;
+    private readonly Stopwatch _stopwatch = Stopwatch.StartNew();
+    private TimeSpan _simulatedTime;
+    private TimeSpan _lastProgressAt;
 
     /// <summary>How many seeds have ended.</summary>
-    public int Seeds { get; private set; }
+    public int SeedCount { get; private set; }
 
     /// <summary>How many of them broke a promise.</summary>
-    public int Failed { get; private set; }
+    public int FailedCount { get; private set; }
 
     /// <summary>How much time has passed in their worlds.</summary>
-    public TimeSpan Simulated
+    public TimeSpan SimulatedTime
     {
         get
         {
             lock (_lock)
             {
-                return _simulated;
+                return _simulatedTime;
             }
         }
     }
 
     /// <summary>How much time has passed here.</summary>
-    public TimeSpan Elapsed => _clock.Elapsed;
+    public TimeSpan Elapsed => _stopwatch.Elapsed;
 
     /// <summary>Simulated hours per real hour.</summary>
-    public double Speed => Simulated / Elapsed;
+    public double SpeedupOverRealTime => SimulatedTime / Elapsed;
 
     /// <summary>Takes the result of a seed.</summary>
-    public void Add(SeedRun run)
+    public void Add(SimulationRun run)
     {
         lock (_lock)
         {
-            Seeds++;
-            _simulated += run.Simulated;
+            SeedCount++;
+            _simulatedTime += run.SimulatedTime;
             _counters.Add(run.Counters);
-            foreach (var (kind, count) in run.Faults)
+            foreach (var (kind, count) in run.FaultCounts)
             {
                 _faults[kind] = _faults.GetValueOrDefault(kind) + count;
             }
 
             if (run.Violation is { } violation)
             {
-                Failed++;
+                FailedCount++;
                 _violations[violation.Checker] = _violations.GetValueOrDefault(violation.Checker) + 1;
             }
         }
@@ -88,35 +88,35 @@ internal sealed class RunTotals
     /// The kinds of faults, and the events that the checkers need to see (PROMISES 11 asks for the reads), that should
     /// have happened by now and have not.
     /// </summary>
-    public IReadOnlyList<string> Missing() =>
-        Seeds < SeedsForAllKinds
+    public IReadOnlyList<string> GetMissingCoverage() =>
+        SeedCount < MinSeedsForCoverageCheck
             ? []
             :
             [
                 .. FaultKind.All.Select(kind => kind.Name).Where(name => !_faults.ContainsKey(name)),
                 .. _counters
-                    .All()
-                    .Where(counter => counter.Count == 0 && Needed.Contains(counter.Name))
+                    .GetAll()
+                    .Where(counter => counter.Count == 0 && RequiredCounters.Contains(counter.Name))
                     .Select(counter => counter.Name),
             ];
 
     /// <summary>Whether those who wait have heard nothing for a while; asking counts as telling them.</summary>
-    public bool ProgressIsDue()
+    public bool ShouldReportProgress()
     {
         lock (_lock)
         {
-            var due = Elapsed - _told >= ProgressInterval;
-            _told = due ? Elapsed : _told;
-            return due;
+            var isDue = Elapsed - _lastProgressAt >= ProgressInterval;
+            _lastProgressAt = isDue ? Elapsed : _lastProgressAt;
+            return isDue;
         }
     }
 
     /// <summary>One line for people who wait.</summary>
-    public string Progress() =>
-        $"{Seeds} seeds, {Failed} failed, {Simulated.TotalHours:F2} simulated hours, {Speed:F0} × real time";
+    public string FormatProgress() =>
+        $"{SeedCount} seeds, {FailedCount} failed, {SimulatedTime.TotalHours:F2} simulated hours, {SpeedupOverRealTime:F0} × real time";
 
     /// <summary>Everything, as lines.</summary>
-    public IEnumerable<string> Lines()
+    public IEnumerable<string> FormatReport()
     {
         yield return "faults";
         foreach (var kind in FaultKind.All)
@@ -125,7 +125,7 @@ internal sealed class RunTotals
         }
 
         yield return "events";
-        foreach (var (name, count) in _counters.All())
+        foreach (var (name, count) in _counters.GetAll())
         {
             yield return $"  {name, -30} {count, 12}";
         }
@@ -135,7 +135,7 @@ internal sealed class RunTotals
             yield return $"FAILED {checker} {count}";
         }
 
-        yield return $"{Seeds} seeds, {Failed} failed, {_counters.Operations} operations, {_faults.Values.Sum()} faults, "
-            + $"{Simulated.TotalHours:F2} simulated hours in {Elapsed.TotalSeconds:F1} s: {Speed:F0} × real time";
+        yield return $"{SeedCount} seeds, {FailedCount} failed, {_counters.Operations} operations, {_faults.Values.Sum()} faults, "
+            + $"{SimulatedTime.TotalHours:F2} simulated hours in {Elapsed.TotalSeconds:F1} s: {SpeedupOverRealTime:F0} × real time";
     }
 }

@@ -13,13 +13,13 @@ internal static class SimulateCommand
     /// </summary>
     public static int Run(string[] args)
     {
-        if (SimulateOptions.TryRead(args, out var problem) is not { } options)
+        if (SimulateOptions.TryParse(args, out var error) is not { } options)
         {
-            Console.Error.WriteLine(problem);
+            Console.Error.WriteLine(error);
             return 2;
         }
 
-        Console.WriteLine($"seeds from {options.First}");
+        Console.WriteLine($"seeds from {options.FirstSeed}");
         return Run(options, Console.Out);
     }
 
@@ -29,75 +29,75 @@ internal static class SimulateCommand
         var totals = new RunTotals();
         var stop = false;
         long next = -1;
-        var workers = Math.Min(Environment.ProcessorCount, options.Seeds);
+        var workers = Math.Min(Environment.ProcessorCount, options.MaxSeeds);
         Parallel.For(0, workers, new ParallelOptions { MaxDegreeOfParallelism = workers }, _ =>
         {
             while (
                 !Volatile.Read(ref stop)
-                && totals.Simulated < options.Simulated
+                && totals.SimulatedTime < options.MaxSimulatedTime
                 && Interlocked.Increment(ref next) is var number
-                && number < options.Seeds
+                && number < options.MaxSeeds
             )
             {
-                var run = RunSeed(options, options.First + (ulong)number, output);
+                var run = RunSeed(options, options.FirstSeed + (ulong)number, output);
                 totals.Add(run);
                 Volatile.Write(ref stop, stop || (options.StopsAtFailure && run.Violation is not null));
-                if (totals.ProgressIsDue())
+                if (totals.ShouldReportProgress())
                 {
-                    Console.Error.WriteLine(totals.Progress());
+                    Console.Error.WriteLine(totals.FormatProgress());
                 }
             }
         });
-        foreach (var line in totals.Lines())
+        foreach (var line in totals.FormatReport())
         {
             output.WriteLine(line);
         }
 
-        foreach (var kind in options.Theme is null ? totals.Missing() : [])
+        foreach (var kind in options.Theme is null ? totals.GetMissingCoverage() : [])
         {
             output.WriteLine($"FAILED the fault '{kind}' never happened");
         }
 
-        return totals.Failed > 0 || (options.Theme is null && totals.Missing().Count > 0) ? 1 : 0;
+        return totals.FailedCount > 0 || (options.Theme is null && totals.GetMissingCoverage().Count > 0) ? 1 : 0;
     }
 
-    private static SeedRun RunSeed(SimulateOptions options, ulong seed, TextWriter output)
+    private static SimulationRun RunSeed(SimulateOptions options, ulong seed, TextWriter output)
     {
-        var run = options.Trace ? Traced(options, seed, output) : SeedRun.Run(seed, options.Theme);
-        if (run.Violation is not null && !options.Trace && !options.StopsAtFailure)
+        var run = options.WritesTrace ? RunWithTrace(options, seed, output) : SimulationRun.Run(seed, options.Theme);
+        if (run.Violation is not null && !options.WritesTrace && !options.StopsAtFailure)
         {
             Replay(options, run, output);
         }
         else if (run.Violation is not null)
         {
-            TextWriter.Synchronized(output).WriteLine($"FAILED {run.Failure}");
+            TextWriter.Synchronized(output).WriteLine($"FAILED {run.FailureMessage}");
         }
 
         return run;
     }
 
-    private static void Replay(SimulateOptions options, SeedRun failed, TextWriter output)
+    private static void Replay(SimulateOptions options, SimulationRun failed, TextWriter output)
     {
         var theme = options.Theme is null ? "" : $" --theme '{options.Theme}'";
         var lines = new StringWriter();
-        lines.WriteLine($"FAILED {failed.Failure}");
+        lines.WriteLine($"FAILED {failed.FailureMessage}");
         lines.WriteLine($"  replay: ./test simulate --seed {failed.Seed}{theme}");
-        var again = Traced(options, failed.Seed, lines);
-        if (again.Events != failed.Events || again.Violation?.Message != failed.Violation!.Message)
+        var replay = RunWithTrace(options, failed.Seed, lines);
+        if (replay.EventCount != failed.EventCount || replay.Violation?.Message != failed.Violation!.Message)
         {
             lines.WriteLine(
-                $"  the replay was another run ({again.Events} events, {again.Violation?.Message ?? "no failure"}): the simulator is not deterministic"
+                $"  the replay was another run ({replay.EventCount} events, {replay.Violation?.Message ?? "no failure"}): the simulator is not deterministic"
             );
         }
 
         TextWriter.Synchronized(output).Write(lines);
     }
 
-    private static SeedRun Traced(SimulateOptions options, ulong seed, TextWriter output)
+    private static SimulationRun RunWithTrace(SimulateOptions options, ulong seed, TextWriter output)
     {
-        var file = Path.Combine(Repository.Artifacts("simulator"), $"seed-{seed}.txt");
+        var file = Path.Combine(Repository.CreateArtifactsDirectory("simulator"), $"seed-{seed}.txt");
         using var trace = new StreamWriter(file);
-        var run = SeedRun.Run(seed, options.Theme, trace);
+        var run = SimulationRun.Run(seed, options.Theme, trace);
         TextWriter.Synchronized(output).WriteLine($"  trace: {file}");
         return run;
     }

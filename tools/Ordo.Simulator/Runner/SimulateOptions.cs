@@ -6,33 +6,33 @@ namespace Ordo.Simulator;
 /// <summary>What <c>simulate</c> is asked to do.</summary>
 internal sealed record SimulateOptions
 {
-    private const int DefaultSeeds = 200;
+    private const int DefaultSeedCount = 200;
 
     /// <summary>How many seeds at most.</summary>
-    public int Seeds { get; init; } = int.MaxValue;
+    public int MaxSeeds { get; init; } = int.MaxValue;
 
     /// <summary>How much simulated time at most.</summary>
-    public TimeSpan Simulated { get; init; } = TimeSpan.MaxValue;
+    public TimeSpan MaxSimulatedTime { get; init; } = TimeSpan.MaxValue;
 
     /// <summary>The first seed; the others follow it.</summary>
-    public ulong First { get; init; }
+    public ulong FirstSeed { get; init; }
 
     /// <summary>The theme of all faults, if not each seed draws its own.</summary>
     public string? Theme { get; init; }
 
     /// <summary>Whether every seed writes its trace.</summary>
-    public bool Trace { get; init; }
+    public bool WritesTrace { get; init; }
 
     /// <summary>Whether the first failure ends the run.</summary>
     public bool StopsAtFailure { get; init; }
 
     /// <summary>Reads the command line; null and one line on what is wrong when it cannot be read.</summary>
-    public static SimulateOptions? TryRead(ReadOnlySpan<string> args, out string problem)
+    public static SimulateOptions? TryParse(ReadOnlySpan<string> args, out string error)
     {
         int? seeds = null;
-        ulong? first = null;
+        ulong? firstSeed = null;
         var options = new SimulateOptions();
-        problem = "";
+        error = "";
         for (var i = 0; i < args.Length; i++)
         {
             var value = i + 1 < args.Length ? args[i + 1] : "";
@@ -42,47 +42,47 @@ internal sealed record SimulateOptions
                     (seeds, i) = (number, i + 1);
                     break;
                 case "--seed" when ulong.TryParse(value, out var number):
-                    (first, i) = (number, i + 1);
+                    (firstSeed, i) = (number, i + 1);
                     break;
                 case "--hours" when double.TryParse(value, out var hours) && hours is > 0 and < 1_000_000:
-                    (options, i) = (options with { Simulated = TimeSpan.FromHours(hours) }, i + 1);
+                    (options, i) = (options with { MaxSimulatedTime = TimeSpan.FromHours(hours) }, i + 1);
                     break;
                 case "--theme" when FaultTheme.Names.Contains(value):
                     (options, i) = (options with { Theme = value }, i + 1);
                     break;
                 case "--trace":
-                    options = options with { Trace = true };
+                    options = options with { WritesTrace = true };
                     break;
                 case "--stop-at-failure":
                     options = options with { StopsAtFailure = true };
                     break;
                 default:
-                    problem =
+                    error =
                         $"simulate: cannot take '{args[i]} {value}'. Expected --seeds N, --seed S, --hours H, --trace, --stop-at-failure, "
                         + $"or --theme with one of: {string.Join(", ", FaultTheme.Names)}.";
                     return null;
             }
         }
 
-        return options.Complete(seeds, first);
+        return options.WithDefaults(seeds, firstSeed);
     }
 
     /// <summary>
     /// One seed by itself is replayed with its trace; without a number of seeds or hours there are 200.
     /// </summary>
-    private SimulateOptions Complete(int? seeds, ulong? first)
+    private SimulateOptions WithDefaults(int? seeds, ulong? firstSeed)
     {
-        var isReplay = first is not null && seeds is null && Simulated == TimeSpan.MaxValue;
+        var isReplay = firstSeed is not null && seeds is null && MaxSimulatedTime == TimeSpan.MaxValue;
         return this with
         {
-            Seeds = seeds
+            MaxSeeds = seeds
                 ?? (
                     isReplay ? 1
-                    : Simulated == TimeSpan.MaxValue ? DefaultSeeds
+                    : MaxSimulatedTime == TimeSpan.MaxValue ? DefaultSeedCount
                     : int.MaxValue
                 ),
-            First = first ?? (ulong)RandomNumberGenerator.GetInt32(1, int.MaxValue),
-            Trace = Trace || isReplay,
+            FirstSeed = firstSeed ?? (ulong)RandomNumberGenerator.GetInt32(1, int.MaxValue),
+            WritesTrace = WritesTrace || isReplay,
         };
     }
 }

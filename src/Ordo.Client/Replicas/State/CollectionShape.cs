@@ -25,7 +25,7 @@ internal sealed record CollectionShape
     public Func<object, IEnumerable> GetItems { get; init; } = collection => (IEnumerable)collection;
 
     /// <summary>Whether the values for <see cref="Create"/> agree with a number of items.</summary>
-    public Func<object?[], int, bool> Fits { get; init; } = (_, _) => true;
+    public Func<object?[], int, bool> MatchesItemCount { get; init; } = (_, _) => true;
 
     /// <summary>Creates an empty collection.</summary>
     public required Func<object?[], object> Create { get; init; }
@@ -48,18 +48,18 @@ internal sealed record CollectionShape
     public Func<object, object?, bool>? Contains { get; init; }
 
     /// <summary>Returns the shape of exactly this type, or null if it is not a supported collection.</summary>
-    public static CollectionShape? Of(Type type)
+    public static CollectionShape? ForType(Type type)
     {
         if (type.IsArray)
         {
-            return OfArray(type);
+            return ForArray(type);
         }
 
         var arguments = type.GenericTypeArguments;
         var factory = arguments.Length switch
         {
-            1 => nameof(OfItems),
-            2 => nameof(OfPairs),
+            1 => nameof(CreateItemShapes),
+            2 => nameof(CreatePairShapes),
             _ => null,
         };
         if (factory is null || type.Namespace?.StartsWith("System.Collections.", StringComparison.Ordinal) != true)
@@ -72,14 +72,14 @@ internal sealed record CollectionShape
         return shapes.GetValueOrDefault(type);
     }
 
-    private static CollectionShape OfArray(Type type) =>
+    private static CollectionShape ForArray(Type type) =>
         new()
         {
             ItemType = type.GetElementType()!,
             ArgumentTypes = [.. Enumerable.Repeat(typeof(int), type.GetArrayRank())],
             GetArguments = array =>
                 [.. Enumerable.Range(0, type.GetArrayRank()).Select(rank => (object)((Array)array).GetLength(rank))],
-            Fits = (lengths, count) =>
+            MatchesItemCount = (lengths, count) =>
                 lengths.Aggregate(BigInteger.One, (product, length) => product * (length as int? ?? -1)) == count,
             Create = lengths => Array.CreateInstanceFromArrayType(type, [.. lengths.Cast<int>()]),
             Fill = (array, items) => FillArray((Array)array, items),
@@ -101,61 +101,68 @@ internal sealed record CollectionShape
         return array;
     }
 
-    private static Dictionary<Type, CollectionShape> OfItems<T>() =>
+    private static Dictionary<Type, CollectionShape> CreateItemShapes<T>() =>
         new()
         {
-            [typeof(List<T>)] = Mutable<List<T>, T>((list, item) => list.Add(item)),
-            [typeof(LinkedList<T>)] = Mutable<LinkedList<T>, T>((list, item) => list.AddLast(item)),
-            [typeof(Queue<T>)] = Mutable<Queue<T>, T>((queue, item) => queue.Enqueue(item)),
-            [typeof(ConcurrentQueue<T>)] = Mutable<ConcurrentQueue<T>, T>((queue, item) => queue.Enqueue(item)),
-            [typeof(Stack<T>)] = Mutable<Stack<T>, T>((stack, item) => stack.Push(item)).Reversed<T>(),
-            [typeof(ConcurrentStack<T>)] = Mutable<ConcurrentStack<T>, T>((stack, item) => stack.Push(item))
-                .Reversed<T>(),
-            [typeof(HashSet<T>)] = Hashed<HashSet<T>, T, T>(set => set.Comparer, by => new(by), item => item),
-            [typeof(SortedSet<T>)] = Sorted<SortedSet<T>, T, T>(set => set.Comparer, by => new(by)),
-            [typeof(ImmutableList<T>)] = Immutable<ImmutableList<T>, T>([], (list, item) => list.Add(item)),
-            [typeof(ImmutableQueue<T>)] = Immutable<ImmutableQueue<T>, T>([], (queue, item) => queue.Enqueue(item)),
-            [typeof(ImmutableStack<T>)] = Immutable<ImmutableStack<T>, T>([], (stack, item) => stack.Push(item))
-                .Reversed<T>(),
-            [typeof(ImmutableHashSet<T>)] = Hashed<ImmutableHashSet<T>, T, T>(
+            [typeof(List<T>)] = ForMutable<List<T>, T>((list, item) => list.Add(item)),
+            [typeof(LinkedList<T>)] = ForMutable<LinkedList<T>, T>((list, item) => list.AddLast(item)),
+            [typeof(Queue<T>)] = ForMutable<Queue<T>, T>((queue, item) => queue.Enqueue(item)),
+            [typeof(ConcurrentQueue<T>)] = ForMutable<ConcurrentQueue<T>, T>((queue, item) => queue.Enqueue(item)),
+            [typeof(Stack<T>)] = ForMutable<Stack<T>, T>((stack, item) => stack.Push(item)).WithReversedItems<T>(),
+            [typeof(ConcurrentStack<T>)] = ForMutable<ConcurrentStack<T>, T>((stack, item) => stack.Push(item))
+                .WithReversedItems<T>(),
+            [typeof(HashSet<T>)] = ForHashed<HashSet<T>, T, T>(
+                set => set.Comparer,
+                comparer => new(comparer),
+                item => item
+            ),
+            [typeof(SortedSet<T>)] = ForSorted<SortedSet<T>, T, T>(set => set.Comparer, comparer => new(comparer)),
+            [typeof(ImmutableList<T>)] = ForImmutable<ImmutableList<T>, T>([], (list, item) => list.Add(item)),
+            [typeof(ImmutableQueue<T>)] = ForImmutable<ImmutableQueue<T>, T>([], (queue, item) => queue.Enqueue(item)),
+            [typeof(ImmutableStack<T>)] = ForImmutable<ImmutableStack<T>, T>([], (stack, item) => stack.Push(item))
+                .WithReversedItems<T>(),
+            [typeof(ImmutableHashSet<T>)] = ForHashed<ImmutableHashSet<T>, T, T>(
                     set => set.KeyComparer,
                     ImmutableHashSet.Create,
                     item => item
                 )
                 .AsImmutable<ImmutableHashSet<T>, T>((set, item) => set.Add(item)),
-            [typeof(ImmutableSortedSet<T>)] = Sorted<ImmutableSortedSet<T>, T, T>(
+            [typeof(ImmutableSortedSet<T>)] = ForSorted<ImmutableSortedSet<T>, T, T>(
                     set => set.KeyComparer,
                     ImmutableSortedSet.Create
                 )
                 .AsImmutable<ImmutableSortedSet<T>, T>((set, item) => set.Add(item)),
         };
 
-    private static Dictionary<Type, CollectionShape> OfPairs<TKey, TValue>()
+    private static Dictionary<Type, CollectionShape> CreatePairShapes<TKey, TValue>()
         where TKey : notnull
     {
         return new()
         {
-            [typeof(Dictionary<TKey, TValue>)] = HashMap<Dictionary<TKey, TValue>>(map => map.Comparer, by => new(by)),
-            [typeof(ConcurrentDictionary<TKey, TValue>)] = HashMap<ConcurrentDictionary<TKey, TValue>>(
+            [typeof(Dictionary<TKey, TValue>)] = ForHashMap<Dictionary<TKey, TValue>>(
                 map => map.Comparer,
-                by => new(by)
+                comparer => new(comparer)
             ),
-            [typeof(OrderedDictionary<TKey, TValue>)] = HashMap<OrderedDictionary<TKey, TValue>>(
+            [typeof(ConcurrentDictionary<TKey, TValue>)] = ForHashMap<ConcurrentDictionary<TKey, TValue>>(
                 map => map.Comparer,
-                by => new(by)
+                comparer => new(comparer)
+            ),
+            [typeof(OrderedDictionary<TKey, TValue>)] = ForHashMap<OrderedDictionary<TKey, TValue>>(
+                map => map.Comparer,
+                comparer => new(comparer)
             ) with
             {
                 CreateFinder = null,
             },
-            [typeof(SortedDictionary<TKey, TValue>)] = SortedMap<SortedDictionary<TKey, TValue>>(
+            [typeof(SortedDictionary<TKey, TValue>)] = ForSortedMap<SortedDictionary<TKey, TValue>>(
                 map => map.Comparer,
-                by => new(by)
+                comparer => new(comparer)
             ),
-            [typeof(SortedList<TKey, TValue>)] = SortedMap<SortedList<TKey, TValue>>(
+            [typeof(SortedList<TKey, TValue>)] = ForSortedMap<SortedList<TKey, TValue>>(
                 map => map.Comparer,
-                by => new(by)
+                comparer => new(comparer)
             ),
-            [typeof(ImmutableDictionary<TKey, TValue>)] = HashMap<ImmutableDictionary<TKey, TValue>>(
+            [typeof(ImmutableDictionary<TKey, TValue>)] = ForHashMap<ImmutableDictionary<TKey, TValue>>(
                     map => map.KeyComparer,
                     ImmutableDictionary.Create<TKey, TValue>
                 )
@@ -164,9 +171,9 @@ internal sealed record CollectionShape
                 )
                 .WithValueComparer<ImmutableDictionary<TKey, TValue>, TValue>(
                     map => map.ValueComparer,
-                    (map, by) => map.WithComparers(map.KeyComparer, by)
+                    (map, comparer) => map.WithComparers(map.KeyComparer, comparer)
                 ),
-            [typeof(ImmutableSortedDictionary<TKey, TValue>)] = SortedMap<ImmutableSortedDictionary<TKey, TValue>>(
+            [typeof(ImmutableSortedDictionary<TKey, TValue>)] = ForSortedMap<ImmutableSortedDictionary<TKey, TValue>>(
                     map => map.KeyComparer,
                     ImmutableSortedDictionary.Create<TKey, TValue>
                 )
@@ -175,39 +182,39 @@ internal sealed record CollectionShape
                 )
                 .WithValueComparer<ImmutableSortedDictionary<TKey, TValue>, TValue>(
                     map => map.ValueComparer,
-                    (map, by) => map.WithComparers(map.KeyComparer, by)
+                    (map, comparer) => map.WithComparers(map.KeyComparer, comparer)
                 ),
-            [typeof(PriorityQueue<TKey, TValue>)] = OfPriorityQueue<TKey, TValue>(),
+            [typeof(PriorityQueue<TKey, TValue>)] = ForPriorityQueue<TKey, TValue>(),
         };
 
-        static CollectionShape HashMap<TMap>(
-            Func<TMap, IEqualityComparer<TKey>> comparerOf,
+        static CollectionShape ForHashMap<TMap>(
+            Func<TMap, IEqualityComparer<TKey>> getComparer,
             Func<IEqualityComparer<TKey>?, TMap> create
         )
             where TMap : ICollection<KeyValuePair<TKey, TValue>> =>
-            Hashed<TMap, KeyValuePair<TKey, TValue>, TKey>(comparerOf, create, item => item.Key);
+            ForHashed<TMap, KeyValuePair<TKey, TValue>, TKey>(getComparer, create, item => item.Key);
 
-        static CollectionShape SortedMap<TMap>(
-            Func<TMap, IComparer<TKey>> comparerOf,
+        static CollectionShape ForSortedMap<TMap>(
+            Func<TMap, IComparer<TKey>> getComparer,
             Func<IComparer<TKey>?, TMap> create
         )
             where TMap : ICollection<KeyValuePair<TKey, TValue>> =>
-            Sorted<TMap, KeyValuePair<TKey, TValue>, TKey>(comparerOf, create);
+            ForSorted<TMap, KeyValuePair<TKey, TValue>, TKey>(getComparer, create);
     }
 
     // Enqueuing the items in heap order rebuilds the same heap, so items of equal priority keep their order.
-    private static CollectionShape OfPriorityQueue<T, TPriority>() =>
-        Mutable<PriorityQueue<T, TPriority>, (T, TPriority)>((queue, item) => queue.Enqueue(item.Item1, item.Item2))
+    private static CollectionShape ForPriorityQueue<T, TPriority>() =>
+        ForMutable<PriorityQueue<T, TPriority>, (T, TPriority)>((queue, item) => queue.Enqueue(item.Item1, item.Item2))
             .WithComparer<PriorityQueue<T, TPriority>, IComparer<TPriority>>(
                 queue => queue.Comparer,
-                by => new(by),
+                comparer => new(comparer),
                 Comparer<TPriority>.Default
             ) with
         {
             GetItems = queue => ((PriorityQueue<T, TPriority>)queue).UnorderedItems,
         };
 
-    private static CollectionShape Mutable<TCollection, T>(Action<TCollection, T> add) =>
+    private static CollectionShape ForMutable<TCollection, T>(Action<TCollection, T> add) =>
         new()
         {
             ItemType = typeof(T),
@@ -219,7 +226,10 @@ internal sealed record CollectionShape
             },
         };
 
-    private static CollectionShape Immutable<TCollection, T>(TCollection empty, Func<TCollection, T, TCollection> add)
+    private static CollectionShape ForImmutable<TCollection, T>(
+        TCollection empty,
+        Func<TCollection, T, TCollection> add
+    )
         where TCollection : class =>
         new()
         {
@@ -233,38 +243,38 @@ internal sealed record CollectionShape
         Func<TCollection, T, TCollection> add
     ) => (empty, items) => items.Aggregate((TCollection)empty, (result, item) => add(result, (T)item!))!;
 
-    private static CollectionShape Keyed<TCollection, T>()
+    private static CollectionShape ForKeyed<TCollection, T>()
         where TCollection : ICollection<T> =>
-        Mutable<TCollection, T>((collection, item) => collection.Add(item)) with
+        ForMutable<TCollection, T>((collection, item) => collection.Add(item)) with
         {
             Contains = (collection, item) => ((TCollection)collection).Contains((T)item!),
         };
 
-    private static CollectionShape Sorted<TCollection, T, TKey>(
-        Func<TCollection, IComparer<TKey>> comparerOf,
+    private static CollectionShape ForSorted<TCollection, T, TKey>(
+        Func<TCollection, IComparer<TKey>> getComparer,
         Func<IComparer<TKey>?, TCollection> create
     )
         where TCollection : ICollection<T> =>
-        Keyed<TCollection, T>().WithComparer(comparerOf, create, (IComparer<TKey>)Comparer<TKey>.Default);
+        ForKeyed<TCollection, T>().WithComparer(getComparer, create, (IComparer<TKey>)Comparer<TKey>.Default);
 
-    private static CollectionShape Hashed<TCollection, T, TKey>(
-        Func<TCollection, IEqualityComparer<TKey>> comparerOf,
+    private static CollectionShape ForHashed<TCollection, T, TKey>(
+        Func<TCollection, IEqualityComparer<TKey>> getComparer,
         Func<IEqualityComparer<TKey>?, TCollection> create,
-        Func<T, TKey> keyOf
+        Func<T, TKey> getKey
     )
         where TCollection : ICollection<T> =>
-        Keyed<TCollection, T>()
-            .WithComparer(comparerOf, create, (IEqualityComparer<TKey>)EqualityComparer<TKey>.Default) with
+        ForKeyed<TCollection, T>()
+            .WithComparer(getComparer, create, (IEqualityComparer<TKey>)EqualityComparer<TKey>.Default) with
         {
             CreateFinder = collection =>
             {
-                var byKey = ((TCollection)collection).ToLookup(keyOf, comparerOf((TCollection)collection));
-                return other => other is T item ? byKey[keyOf(item)].Cast<object?>().FirstOrDefault() : null;
+                var byKey = ((TCollection)collection).ToLookup(getKey, getComparer((TCollection)collection));
+                return other => other is T item ? byKey[getKey(item)].Cast<object?>().FirstOrDefault() : null;
             },
         };
 
     private CollectionShape WithComparer<TCollection, TComparer>(
-        Func<TCollection, TComparer> comparerOf,
+        Func<TCollection, TComparer> getComparer,
         Func<TComparer?, TCollection> create,
         TComparer defaultComparer
     )
@@ -273,19 +283,19 @@ internal sealed record CollectionShape
         {
             UsesComparer = true,
             ArgumentTypes = [typeof(TComparer)],
-            GetArguments = collection => [UnlessDefault(comparerOf((TCollection)collection), defaultComparer)],
+            GetArguments = collection => [NullIfDefault(getComparer((TCollection)collection), defaultComparer)],
             Create = arguments => create((TComparer?)arguments[0])!,
         };
 
     private CollectionShape WithValueComparer<TMap, TValue>(
-        Func<TMap, IEqualityComparer<TValue>> comparerOf,
+        Func<TMap, IEqualityComparer<TValue>> getComparer,
         Func<TMap, IEqualityComparer<TValue>?, TMap> apply
     ) =>
         this with
         {
             ArgumentTypes = [.. ArgumentTypes, typeof(IEqualityComparer<TValue>)],
             GetArguments = map =>
-                [.. GetArguments(map), UnlessDefault(comparerOf((TMap)map), EqualityComparer<TValue>.Default)],
+                [.. GetArguments(map), NullIfDefault(getComparer((TMap)map), EqualityComparer<TValue>.Default)],
             Create = arguments => apply((TMap)Create(arguments), (IEqualityComparer<TValue>?)arguments[1])!,
         };
 
@@ -297,8 +307,12 @@ internal sealed record CollectionShape
         };
 
     /// <summary>A stack enumerates its newest item first, but must be filled with its oldest item first.</summary>
-    private CollectionShape Reversed<T>() => this with { GetItems = stack => ((IEnumerable<T>)stack).Reverse() };
+    private CollectionShape WithReversedItems<T>() =>
+        this with
+        {
+            GetItems = stack => ((IEnumerable<T>)stack).Reverse(),
+        };
 
-    private static object? UnlessDefault(object comparer, object defaultComparer) =>
+    private static object? NullIfDefault(object comparer, object defaultComparer) =>
         comparer.Equals(defaultComparer) ? null : comparer;
 }

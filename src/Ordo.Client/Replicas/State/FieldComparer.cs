@@ -15,7 +15,7 @@ internal sealed class FieldComparer
     private readonly bool _isCommand;
     private readonly Stack<(object Original, object Copy, StateField? Owner)> _pending = new();
     private readonly HashSet<(object, object)> _visited = new(new PairComparer());
-    private readonly Dictionary<object, object> _copyOf = new(ReferenceEqualityComparer.Instance);
+    private readonly Dictionary<object, object> _copyByOriginal = new(ReferenceEqualityComparer.Instance);
     private readonly HashSet<object> _copies = new(ReferenceEqualityComparer.Instance);
     private (StateField? Owner, string Reason)? _difference;
 
@@ -24,29 +24,29 @@ internal sealed class FieldComparer
     /// <summary>Compares states, including runtime types, comparers and which mutable objects are shared.</summary>
     /// <returns>A clause that names a field that differs, or null if the states are equal.</returns>
     public static string? FindStateDifference(object original, object? copy) =>
-        new FieldComparer(isCommand: false).Run(original, copy);
+        new FieldComparer(isCommand: false).FindDifference(original, copy);
 
     /// <summary>
     /// Compares the data of commands. Every replica applies the copy, so the kind of a collection does not matter.
     /// </summary>
     /// <returns>A clause that names a field that differs, or null if the commands are equal.</returns>
     public static string? FindCommandDifference(object original, object? copy) =>
-        new FieldComparer(isCommand: true).Run(original, copy);
+        new FieldComparer(isCommand: true).FindDifference(original, copy);
 
-    private string? Run(object original, object? copy)
+    private string? FindDifference(object original, object? copy)
     {
-        Add(original, copy, owner: null);
+        CompareOrEnqueue(original, copy, owner: null);
         while (_difference is null && _pending.TryPop(out var next))
         {
             Compare(next.Original, next.Copy, next.Owner);
         }
 
         return _difference is var (owner, reason)
-            ? $"{owner?.ToString() ?? TypeShape.Format(original.GetType())} {reason}"
+            ? $"{owner?.ToString() ?? TypeShape.FormatTypeName(original.GetType())} {reason}"
             : null;
     }
 
-    private void Add(object? original, object? copy, StateField? owner)
+    private void CompareOrEnqueue(object? original, object? copy, StateField? owner)
     {
         if (ReferenceEquals(original, copy) || (_isCommand && copy is JsonElement or JsonNode))
         {
@@ -55,22 +55,22 @@ internal sealed class FieldComparer
 
         if (original is null || copy is null)
         {
-            Report(owner, copy is null ? "is null" : "is not null");
+            ReportDifference(owner, copy is null ? "is null" : "is not null");
         }
-        else if (TypeShape.Of(original.GetType()) is not { IsScalar: true, HasIdentity: false })
+        else if (TypeShape.ForType(original.GetType()) is not { IsScalar: true, HasIdentity: false })
         {
             _pending.Push((original, copy, owner));
         }
-        else if (!Scalars.AreEqual(original, copy))
+        else if (!ScalarSerializer.AreEqual(original, copy))
         {
-            Report(owner, "has a different value");
+            ReportDifference(owner, "has a different value");
         }
     }
 
     private void Compare(object original, object copy, StateField? owner)
     {
-        var shape = TypeShape.Of(original.GetType());
-        var copyShape = TypeShape.Of(copy.GetType());
+        var shape = TypeShape.ForType(original.GetType());
+        var copyShape = TypeShape.ForType(copy.GetType());
         if (shape.HasIdentity && !TryVisit(original, copy, shape, owner))
         {
             return;
@@ -82,15 +82,18 @@ internal sealed class FieldComparer
         }
         else if (shape.Type != copyShape.Type)
         {
-            Report(owner, $"has type {TypeShape.Format(copyShape.Type)} instead of {TypeShape.Format(shape.Type)}");
+            ReportDifference(
+                owner,
+                $"has type {TypeShape.FormatTypeName(copyShape.Type)} instead of {TypeShape.FormatTypeName(shape.Type)}"
+            );
         }
-        else if (_isCommand && shape.Problem is not null && TypeShape.IsFramework(shape.Type))
+        else if (_isCommand && shape.UnsupportedReason is not null && TypeShape.IsFrameworkType(shape.Type))
         {
             // Only a converter can write a type such as Memory<byte>, and its private fields are not data.
         }
         else if (shape.HasHiddenState)
         {
-            Report(owner, "cannot be compared, because it is a pointer or an inline buffer");
+            ReportDifference(owner, "cannot be compared, because it is a pointer or an inline buffer");
         }
         else if (original is Delegate function)
         {
@@ -98,9 +101,9 @@ internal sealed class FieldComparer
         }
         else if (shape.IsScalar || IsFrameworkValue(shape))
         {
-            if (!Scalars.AreEqual(original, copy))
+            if (!ScalarSerializer.AreEqual(original, copy))
             {
-                Report(owner, "has a different value");
+                ReportDifference(owner, "has a different value");
             }
         }
         else
@@ -111,10 +114,10 @@ internal sealed class FieldComparer
 
     /// <summary>Whether this is a type such as <c>IPAddress</c>, whose private fields include caches.</summary>
     private static bool IsFrameworkValue(TypeShape shape) =>
-        shape.Problem is not null
+        shape.UnsupportedReason is not null
         && shape.HasValueEquality
         && !shape.Type.IsGenericType
-        && TypeShape.IsFramework(shape.Type);
+        && TypeShape.IsFrameworkType(shape.Type);
 
     /// <summary>Returns false if the pair has been compared already, or if it breaks the sharing of objects.</summary>
     private bool TryVisit(object original, object copy, TypeShape shape, StateField? owner)
@@ -124,11 +127,11 @@ internal sealed class FieldComparer
             return _visited.Add((original, copy));
         }
 
-        var isFirstVisit = _copyOf.TryAdd(original, copy);
-        var isConsistent = isFirstVisit ? _copies.Add(copy) : ReferenceEquals(_copyOf[original], copy);
+        var isFirstVisit = _copyByOriginal.TryAdd(original, copy);
+        var isConsistent = isFirstVisit ? _copies.Add(copy) : ReferenceEquals(_copyByOriginal[original], copy);
         if (!isConsistent)
         {
-            Report(owner, "does not share the same objects with the rest of the state");
+            ReportDifference(owner, "does not share the same objects with the rest of the state");
         }
 
         return isFirstVisit && isConsistent;
@@ -152,7 +155,11 @@ internal sealed class FieldComparer
         {
             if (!_isCommand || !field.IsJsonIgnored)
             {
-                Add(field.Info.GetValue(original), field.Info.GetValue(copy), field.Within(owner));
+                CompareOrEnqueue(
+                    field.Info.GetValue(original),
+                    field.Info.GetValue(copy),
+                    field.GetReportedField(owner)
+                );
             }
         }
 
@@ -165,17 +172,17 @@ internal sealed class FieldComparer
         {
             if (left is int ? !left.Equals(right) : left?.GetType() != right?.GetType())
             {
-                Report(owner, left is int ? "has a different length" : "has a different comparer");
+                ReportDifference(owner, left is int ? "has a different length" : "has a different comparer");
             }
 
-            Add(left, right, owner);
+            CompareOrEnqueue(left, right, owner);
         }
 
         var items = ToList(collection.GetItems(copy));
         CompareItems(ToList(collection.GetItems(original)), items, copy, collection, owner);
         if (collection.Contains is { } contains && !items.TrueForAll(item => contains(copy, item)))
         {
-            Report(owner, "cannot find its own keys");
+            ReportDifference(owner, "cannot find its own keys");
         }
     }
 
@@ -189,7 +196,7 @@ internal sealed class FieldComparer
     {
         if (originals.Count != copies.Count)
         {
-            Report(owner, $"has {copies.Count} items instead of {originals.Count}");
+            ReportDifference(owner, $"has {copies.Count} items instead of {originals.Count}");
             return;
         }
 
@@ -204,27 +211,27 @@ internal sealed class FieldComparer
 
         for (var index = 0; index < originals.Count; index++)
         {
-            Add(originals[index], copies[index], owner);
+            CompareOrEnqueue(originals[index], copies[index], owner);
         }
     }
 
     private void CompareDelegates(Delegate original, Delegate copy, StateField? owner)
     {
         var (originals, copies) = (original.GetInvocationList(), copy.GetInvocationList());
-        if (!originals.Select(each => each.Method).SequenceEqual(copies.Select(each => each.Method)))
+        if (!originals.Select(handler => handler.Method).SequenceEqual(copies.Select(handler => handler.Method)))
         {
-            Report(owner, "calls a different method");
+            ReportDifference(owner, "calls a different method");
         }
 
         foreach (var (left, right) in originals.Zip(copies))
         {
-            Add(left.Target, right.Target, owner);
+            CompareOrEnqueue(left.Target, right.Target, owner);
         }
     }
 
     private static List<object?> ToList(IEnumerable items) => [.. items.Cast<object?>()];
 
-    private void Report(StateField? owner, string reason) => _difference ??= (owner, reason);
+    private void ReportDifference(StateField? owner, string reason) => _difference ??= (owner, reason);
 
     private sealed class PairComparer : IEqualityComparer<(object, object)>
     {

@@ -14,23 +14,23 @@ internal sealed partial class FieldSerializer
         private readonly Dictionary<string, Type?> _types = [];
 
         /// <summary>Sets and dictionaries are filled last, because a key in a cycle is incomplete until then.</summary>
-        private readonly List<Action> _fills = [];
+        private readonly List<Action> _deferredFills = [];
 
         public object? Read(ReadOnlyMemory<byte> data)
         {
             using var document = JsonDocument.Parse(data, Options);
-            var root = ReadValue(document.RootElement[0], serializer._root, owner: null);
+            var root = ReadValue(document.RootElement[0], serializer._rootType, owner: null);
             foreach (var postponed in document.RootElement.EnumerateArray().Skip(1))
             {
                 var value = _objects[postponed.GetProperty(ReferenceProperty).GetInt32()];
-                ReadFields(postponed, value, TypeShape.Of(value.GetType()), owner: null);
+                ReadFields(postponed, value, TypeShape.ForType(value.GetType()), owner: null);
             }
 
-            _fills.ForEach(fill => fill());
+            _deferredFills.ForEach(fill => fill());
             return root;
         }
 
-        private object? ReadValue(JsonElement json, Type declared, StateField? owner)
+        private object? ReadValue(JsonElement json, Type declaredType, StateField? owner)
         {
             if (json.ValueKind == JsonValueKind.Null)
             {
@@ -39,22 +39,22 @@ internal sealed partial class FieldSerializer
 
             if (json.ValueKind != JsonValueKind.Object)
             {
-                return ReadScalar(json, TypeShape.Of(declared), owner);
+                return ReadScalar(json, TypeShape.ForType(declaredType), owner);
             }
 
             if (json.TryGetProperty(ReferenceProperty, out var reference))
             {
                 return _objects.GetValueOrDefault(reference.GetInt32())
-                    ?? throw Invalid(owner, "an immutable collection or a comparer is part of a cycle");
+                    ?? throw CreateRestoreException(owner, "an immutable collection or a comparer is part of a cycle");
             }
 
             if (json.TryGetProperty(StaticProperty, out var name))
             {
                 return serializer._statics.GetValueOrDefault(name.GetString()!)
-                    ?? throw Invalid(owner, $"the static field {name} does not exist");
+                    ?? throw CreateRestoreException(owner, $"the static field {name} does not exist");
             }
 
-            var shape = ReadShape(json, declared, owner);
+            var shape = ReadShape(json, declaredType, owner);
             if (shape.IsScalar)
             {
                 var content = json.TryGetProperty(ValueProperty, out var found) ? found : json;
@@ -71,9 +71,9 @@ internal sealed partial class FieldSerializer
             return value;
         }
 
-        private TypeShape ReadShape(JsonElement json, Type declared, StateField? owner)
+        private TypeShape ReadShape(JsonElement json, Type declaredType, StateField? owner)
         {
-            var expected = TypeShape.Of(declared).Type;
+            var expected = TypeShape.ForType(declaredType).Type;
             var type = expected;
             if (json.TryGetProperty(TypeProperty, out var property))
             {
@@ -82,51 +82,61 @@ internal sealed partial class FieldSerializer
                 {
                     if (_types.Count == MaxTypes)
                     {
-                        throw Invalid(owner, $"the checkpoint names more than {MaxTypes} types");
+                        throw CreateRestoreException(owner, $"the checkpoint names more than {MaxTypes} types");
                     }
 
                     _types[name] = found = serializer.FindType(name);
                 }
 
                 type = found
-                    ?? throw Invalid(owner, $"the type {name[..Math.Min(name.Length, MaxTypeNameLength)]} is unknown");
+                    ?? throw CreateRestoreException(
+                        owner,
+                        $"the type {name[..Math.Min(name.Length, MaxTypeNameLength)]} is unknown"
+                    );
             }
 
-            var shape = TypeShape.Of(type);
-            return shape.Problem is null && type.IsAssignableTo(expected) && (shape.IsScalar || !type.IsAbstract)
+            var shape = TypeShape.ForType(type);
+            return
+                shape.UnsupportedReason is null && type.IsAssignableTo(expected) && (shape.IsScalar || !type.IsAbstract)
                 ? shape
-                : throw Invalid(owner, $"the type {type} is not allowed there");
+                : throw CreateRestoreException(owner, $"the type {type} is not allowed there");
         }
 
         private object? ReadScalar(JsonElement json, TypeShape shape, StateField? owner)
         {
             try
             {
-                return shape.IsScalar ? Scalars.Read(json, shape.Type) : throw new JsonException();
+                return shape.IsScalar ? ScalarSerializer.Read(json, shape.Type) : throw new JsonException();
             }
             catch (Exception failure) when (failure is JsonException or FormatException)
             {
-                throw Invalid(owner, $"the saved value is not of type {TypeShape.Format(shape.Type)}");
+                throw CreateRestoreException(
+                    owner,
+                    $"the saved value is not of type {TypeShape.FormatTypeName(shape.Type)}"
+                );
             }
         }
 
         private object ReadCollection(JsonElement json, CollectionShape collection, StateField? owner)
         {
-            if (!json.TryGetProperty(ItemsProperty, out var saved))
+            if (!json.TryGetProperty(ItemsProperty, out var savedItems))
             {
-                throw Invalid(owner, "the saved value is not a collection");
+                throw CreateRestoreException(owner, "the saved value is not a collection");
             }
 
             var arguments = new object?[collection.ArgumentTypes.Length];
-            if (json.TryGetProperty(ArgumentsProperty, out var given))
+            if (json.TryGetProperty(ArgumentsProperty, out var savedArguments))
             {
-                arguments = [.. collection.ArgumentTypes.Select((type, index) => ReadValue(given[index], type, owner))];
+                arguments =
+                [
+                    .. collection.ArgumentTypes.Select((type, index) => ReadValue(savedArguments[index], type, owner)),
+                ];
             }
 
             // This comes before the allocation, so that a few bytes cannot request gigabytes.
-            if (!collection.Fits(arguments, saved.GetArrayLength()))
+            if (!collection.MatchesItemCount(arguments, savedItems.GetArrayLength()))
             {
-                throw Invalid(owner, "the length of the array differs from the number of its items");
+                throw CreateRestoreException(owner, "the length of the array differs from the number of its items");
             }
 
             var value = collection.Create(arguments);
@@ -135,15 +145,15 @@ internal sealed partial class FieldSerializer
                 Register(json, value);
             }
 
-            var items = new List<object?>(saved.GetArrayLength());
-            foreach (var item in saved.EnumerateArray())
+            var items = new List<object?>(savedItems.GetArrayLength());
+            foreach (var item in savedItems.EnumerateArray())
             {
                 items.Add(ReadValue(item, collection.ItemType, owner));
             }
 
             if (collection is { UsesComparer: true, IsImmutable: false })
             {
-                _fills.Add(() => collection.Fill(value, items));
+                _deferredFills.Add(() => collection.Fill(value, items));
                 return value;
             }
 
@@ -156,11 +166,17 @@ internal sealed partial class FieldSerializer
             {
                 if (shape.FindField(property.Name) is { } field)
                 {
-                    field.Info.SetValue(value, ReadValue(property.Value, field.Info.FieldType, field.Within(owner)));
+                    field.Info.SetValue(
+                        value,
+                        ReadValue(property.Value, field.Info.FieldType, field.GetReportedField(owner))
+                    );
                 }
                 else if (property.Name is not (IdProperty or ReferenceProperty or TypeProperty))
                 {
-                    throw Invalid(owner, $"{TypeShape.Format(shape.Type)} has no field or property {property.Name}");
+                    throw CreateRestoreException(
+                        owner,
+                        $"{TypeShape.FormatTypeName(shape.Type)} has no field or property {property.Name}"
+                    );
                 }
             }
         }
@@ -175,7 +191,7 @@ internal sealed partial class FieldSerializer
             return value;
         }
 
-        private JsonException Invalid(StateField? owner, string problem) =>
-            new($"{owner?.ToString() ?? TypeShape.Format(serializer._root)} cannot be restored: {problem}.");
+        private JsonException CreateRestoreException(StateField? owner, string reason) =>
+            new($"{owner?.ToString() ?? TypeShape.FormatTypeName(serializer._rootType)} cannot be restored: {reason}.");
     }
 }

@@ -9,7 +9,7 @@ internal sealed partial class FieldSerializer
     /// <summary>The names of the types that have been written. A name is null if it would not be found again.</summary>
     private readonly ConcurrentDictionary<Type, string?> _typeNames = new();
 
-    private string? NameOf(Type type) =>
+    private string? GetTypeName(Type type) =>
         _typeNames.GetOrAdd(
             type,
             static (type, serializer) => serializer.FindType(type.ToString()) == type ? type.ToString() : null,
@@ -36,19 +36,19 @@ internal sealed partial class FieldSerializer
         private void WriteGraph(object? root)
         {
             json.WriteStartArray();
-            WriteValue(root, serializer._root, owner: null, depth: 0);
+            WriteValue(root, serializer._rootType, owner: null, depth: 0);
             while (_postponed.TryDequeue(out var next))
             {
                 json.WriteStartObject();
                 json.WriteNumber(ReferenceProperty, _ids[next.Value]);
-                WriteFields(next.Value, TypeShape.Of(next.Value.GetType()), next.Owner, depth: 0);
+                WriteFields(next.Value, TypeShape.ForType(next.Value.GetType()), next.Owner, depth: 0);
                 json.WriteEndObject();
             }
 
             json.WriteEndArray();
         }
 
-        private void WriteValue(object? value, Type declared, StateField? owner, int depth)
+        private void WriteValue(object? value, Type declaredType, StateField? owner, int depth)
         {
             if (value is null)
             {
@@ -56,13 +56,13 @@ internal sealed partial class FieldSerializer
                 return;
             }
 
-            var shape = TypeShape.Of(value.GetType());
-            if ((depth > MaxDepth ? "it is nested too deeply" : shape.Problem) is { } problem)
+            var shape = TypeShape.ForType(value.GetType());
+            if ((depth > MaxDepth ? "it is nested too deeply" : shape.UnsupportedReason) is { } reason)
             {
-                throw Unsupported(owner, shape, problem);
+                throw CreateUnsupportedException(owner, shape, reason);
             }
 
-            var isDeclaredType = shape.Type == TypeShape.Of(declared).Type;
+            var isDeclaredType = shape.Type == TypeShape.ForType(declaredType).Type;
             if (isDeclaredType && shape is { IsScalar: true, HasIdentity: false })
             {
                 WriteScalar(value, shape, owner);
@@ -74,8 +74,8 @@ internal sealed partial class FieldSerializer
             {
                 if (!isDeclaredType)
                 {
-                    var name = serializer.NameOf(shape.Type)
-                        ?? throw Unsupported(
+                    var name = serializer.GetTypeName(shape.Type)
+                        ?? throw CreateUnsupportedException(
                             owner,
                             shape,
                             "its name is too complex, or no declared type is from its assembly"
@@ -109,7 +109,7 @@ internal sealed partial class FieldSerializer
                 // A reference would lose changes to the object, and a copy would no longer equal the static field.
                 if (!shape.HasValueEquality)
                 {
-                    throw Unsupported(owner, shape, $"it refers to the mutable static object {name}");
+                    throw CreateUnsupportedException(owner, shape, $"it refers to the mutable static object {name}");
                 }
             }
 
@@ -119,7 +119,7 @@ internal sealed partial class FieldSerializer
         }
 
         private static bool IsConstant(StateField field) =>
-            field.Info.IsInitOnly && TypeShape.Of(field.Info.FieldType) is { IsScalar: true, HasIdentity: false };
+            field.Info.IsInitOnly && TypeShape.ForType(field.Info.FieldType) is { IsScalar: true, HasIdentity: false };
 
         private void WriteContent(object value, TypeShape shape, StateField? owner, int depth)
         {
@@ -170,7 +170,7 @@ internal sealed partial class FieldSerializer
             foreach (var field in shape.Fields)
             {
                 json.WritePropertyName(field.Name);
-                WriteValue(field.Info.GetValue(value), field.Info.FieldType, field.Within(owner), depth + 1);
+                WriteValue(field.Info.GetValue(value), field.Info.FieldType, field.GetReportedField(owner), depth + 1);
             }
         }
 
@@ -178,15 +178,15 @@ internal sealed partial class FieldSerializer
         {
             try
             {
-                Scalars.Write(json, value, shape.Type);
+                ScalarSerializer.Write(json, value, shape.Type);
             }
             catch (NotSupportedException)
             {
-                throw Unsupported(owner, shape, "this value is not supported");
+                throw CreateUnsupportedException(owner, shape, "this value is not supported");
             }
         }
 
-        private NotSupportedException Unsupported(StateField? owner, TypeShape shape, string problem) =>
-            new(serializer.Describe(owner, shape.Type, problem));
+        private NotSupportedException CreateUnsupportedException(StateField? owner, TypeShape shape, string reason) =>
+            new(serializer.FormatError(owner, shape.Type, reason));
     }
 }

@@ -35,31 +35,31 @@ internal sealed partial class FieldSerializer
 
     private static readonly Assembly[] FrameworkAssemblies =
     [
-        .. Scalars
-            .Types.Append(typeof(SortedSet<>))
+        .. ScalarSerializer
+            .SupportedTypes.Append(typeof(SortedSet<>))
             .Append(typeof(System.Collections.Concurrent.ConcurrentStack<>))
             .Append(typeof(System.Collections.Immutable.ImmutableList<>))
             .Select(type => type.Assembly)
             .Distinct(),
     ];
 
-    private readonly Type _root;
+    private readonly Type _rootType;
     private readonly HashSet<Assembly> _assemblies = [.. FrameworkAssemblies];
     private readonly HashSet<Type> _visited = [];
     private readonly Dictionary<string, object> _statics = [];
     private readonly Dictionary<object, string> _staticNames = new(ReferenceEqualityComparer.Instance);
 
-    /// <param name="root">The declared type of the values to save.</param>
-    /// <param name="application">An assembly whose types may appear in addition to those that the root uses.</param>
-    public FieldSerializer(Type root, Assembly application)
+    /// <param name="rootType">The declared type of the values to save.</param>
+    /// <param name="applicationAssembly">An assembly whose types may appear in addition to those that the root uses.</param>
+    public FieldSerializer(Type rootType, Assembly applicationAssembly)
     {
-        _root = root;
-        _assemblies.Add(application);
-        Visit(root, owner: null);
+        _rootType = rootType;
+        _assemblies.Add(applicationAssembly);
+        Visit(rootType, owner: null);
     }
 
     /// <summary>Names the first field whose declared type cannot be saved, or is null.</summary>
-    public string? Problem { get; private set; }
+    public string? ValidationError { get; private set; }
 
     /// <exception cref="NotSupportedException">A value cannot be saved. The message names its field.</exception>
     public byte[] Serialize(object? value) => Writer.Write(this, value);
@@ -69,38 +69,42 @@ internal sealed partial class FieldSerializer
 
     private void Visit(Type type, StateField? owner)
     {
-        var shape = TypeShape.Of(type);
+        var shape = TypeShape.ForType(type);
         if (!_visited.Add(shape.Type))
         {
             return;
         }
 
-        if (shape.Problem is { } problem)
+        if (shape.UnsupportedReason is { } reason)
         {
-            Problem ??= Describe(owner, shape.Type, problem);
+            ValidationError ??= FormatError(owner, shape.Type, reason);
             return;
         }
 
         _assemblies.Add(shape.Type.Assembly);
         foreach (var field in shape.Fields)
         {
-            Visit(field.Info.FieldType, field.Within(owner));
+            Visit(field.Info.FieldType, field.GetReportedField(owner));
         }
 
-        foreach (var related in RelatedTypes(shape))
+        foreach (var related in GetRelatedTypes(shape))
         {
             Visit(related, owner);
         }
 
-        for (var level = shape.Type; level is not null && !TypeShape.IsFramework(level); level = level.BaseType)
+        for (
+            var currentType = shape.Type;
+            currentType is not null && !TypeShape.IsFrameworkType(currentType);
+            currentType = currentType.BaseType
+        )
         {
-            _assemblies.Add(level.Assembly);
-            AddStatics(level);
+            _assemblies.Add(currentType.Assembly);
+            AddStatics(currentType);
         }
     }
 
     /// <summary>Returns the types of a collection's items, or the implementations of an abstract type.</summary>
-    private static IEnumerable<Type> RelatedTypes(TypeShape shape)
+    private static IEnumerable<Type> GetRelatedTypes(TypeShape shape)
     {
         if (shape.Collection is { } collection)
         {
@@ -112,13 +116,13 @@ internal sealed partial class FieldSerializer
             return [];
         }
 
-        return TypeShape.IsFramework(shape.Type)
+        return TypeShape.IsFrameworkType(shape.Type)
             ? shape.Type.GenericTypeArguments
-            : LoadableTypes(shape.Type.Assembly)
+            : GetLoadableTypes(shape.Type.Assembly)
                 .Where(type => !type.IsAbstract && !type.ContainsGenericParameters && type.IsAssignableTo(shape.Type));
     }
 
-    private static IEnumerable<Type> LoadableTypes(Assembly assembly)
+    private static IEnumerable<Type> GetLoadableTypes(Assembly assembly)
     {
         try
         {
@@ -133,17 +137,17 @@ internal sealed partial class FieldSerializer
     /// <summary>Records objects such as <c>Status.Open</c>, which code may compare by reference.</summary>
     private void AddStatics(Type type)
     {
-        foreach (var field in type.GetFields(TypeShape.Declared | BindingFlags.Static))
+        foreach (var field in type.GetFields(TypeShape.DeclaredMembers | BindingFlags.Static))
         {
             if (
                 field.IsInitOnly
                 && !field.FieldType.IsValueType
                 && field.GetValue(null) is { } value
-                && TypeShape.Of(value.GetType()) is { HasIdentity: true, IsScalar: false, Collection: null } shape
-                && (shape.Type == typeof(object) || !TypeShape.IsFramework(shape.Type))
+                && TypeShape.ForType(value.GetType()) is { HasIdentity: true, IsScalar: false, Collection: null } shape
+                && (shape.Type == typeof(object) || !TypeShape.IsFrameworkType(shape.Type))
             )
             {
-                var name = $"{type}.{StateField.NameOf(field)}";
+                var name = $"{type}.{StateField.GetSourceName(field)}";
                 _statics[name] = value;
                 _staticNames.TryAdd(value, name);
             }
@@ -166,8 +170,8 @@ internal sealed partial class FieldSerializer
         );
     }
 
-    private string Describe(StateField? owner, Type type, string problem) =>
-        $"{owner?.ToString() ?? TypeShape.Format(_root)} cannot be saved because of its type "
-        + $"{TypeShape.Format(type)}: {problem}. Change the type, mark the field [NonSerialized] if it is not state, "
+    private string FormatError(StateField? owner, Type type, string reason) =>
+        $"{owner?.ToString() ?? TypeShape.FormatTypeName(_rootType)} cannot be saved because of its type "
+        + $"{TypeShape.FormatTypeName(type)}: {reason}. Change the type, mark the field [NonSerialized] if it is not state, "
         + "or supply an IReplicaSerializer.";
 }

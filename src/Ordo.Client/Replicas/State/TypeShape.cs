@@ -10,12 +10,13 @@ namespace Ordo.Client;
 /// <summary>Describes where the instances of a type keep their state: in a scalar, in items, or in fields.</summary>
 internal sealed class TypeShape
 {
-    public const BindingFlags Declared = BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
+    public const BindingFlags DeclaredMembers =
+        BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
 
     private static readonly ConcurrentDictionary<Type, TypeShape> Cache = new();
 
     /// <summary>Framework types, apart from tuples, that only wrap values and whose field names are stable.</summary>
-    private static readonly HashSet<Type> Wrappers =
+    private static readonly HashSet<Type> WrapperTypes =
     [
         typeof(object),
         typeof(KeyValuePair<,>),
@@ -31,10 +32,10 @@ internal sealed class TypeShape
     private TypeShape(Type type)
     {
         Type = type;
-        IsScalar = type.IsEnum || Scalars.Types.Contains(type);
+        IsScalar = type.IsEnum || ScalarSerializer.SupportedTypes.Contains(type);
         if (IsScalar)
         {
-            HasIdentity = Scalars.IsMutable(type);
+            HasIdentity = ScalarSerializer.IsMutable(type);
             return;
         }
 
@@ -46,14 +47,19 @@ internal sealed class TypeShape
             || type == typeof(Pointer)
             || type.IsDefined(typeof(InlineArrayAttribute))
             || type.IsDefined(typeof(UnsafeValueTypeAttribute));
-        _constructor = type.GetConstructor(Declared | BindingFlags.Instance, Type.EmptyTypes);
-        Problem = HasHiddenState ? "pointers and inline buffers are not supported" : null;
-        Problem ??= typeof(Delegate).IsAssignableFrom(type) ? "delegates and events are not supported" : null;
-        for (var level = type; level is not null && Collection is null; level = level.BaseType)
+        _constructor = type.GetConstructor(DeclaredMembers | BindingFlags.Instance, Type.EmptyTypes);
+        UnsupportedReason = HasHiddenState ? "pointers and inline buffers are not supported" : null;
+        UnsupportedReason ??= typeof(Delegate).IsAssignableFrom(type) ? "delegates and events are not supported" : null;
+        for (
+            var declaringType = type;
+            declaringType is not null && Collection is null;
+            declaringType = declaringType.BaseType
+        )
         {
-            Collection = CollectionShape.Of(level);
-            var problem = Collection is null ? AddFields(level) : null;
-            Problem ??= Collection is not null && level != type ? "it derives from a collection" : problem;
+            Collection = CollectionShape.ForType(declaringType);
+            var reason = Collection is null ? AddFields(declaringType) : null;
+            UnsupportedReason ??=
+                Collection is not null && declaringType != type ? "it derives from a collection" : reason;
         }
 
         Fields = [.. _fields.Values];
@@ -77,16 +83,16 @@ internal sealed class TypeShape
     public bool HasHiddenState { get; }
 
     /// <summary>Why <see cref="FieldSerializer"/> cannot save the type, or null if it can.</summary>
-    public string? Problem { get; }
+    public string? UnsupportedReason { get; }
 
-    public static TypeShape Of(Type type) => Cache.GetOrAdd(type, static type =>
+    public static TypeShape ForType(Type type) => Cache.GetOrAdd(type, static type =>
         {
-            var isStringComparer = type.IsSubclassOf(typeof(StringComparer)) && IsFramework(type);
+            var isStringComparer = type.IsSubclassOf(typeof(StringComparer)) && IsFrameworkType(type);
             var canonical = isStringComparer ? typeof(StringComparer) : Nullable.GetUnderlyingType(type);
-            return canonical is null ? new TypeShape(type) : Of(canonical);
+            return canonical is null ? new TypeShape(type) : ForType(canonical);
         });
 
-    public static bool IsFramework(Type type) =>
+    public static bool IsFrameworkType(Type type) =>
         type.Assembly.FullName is { } name
         && (
             name.StartsWith("System.", StringComparison.Ordinal)
@@ -94,9 +100,9 @@ internal sealed class TypeShape
         );
 
     /// <summary>Formats a type for an error message, such as <c>List&lt;Int32&gt;</c>.</summary>
-    public static string Format(Type type) =>
+    public static string FormatTypeName(Type type) =>
         type.IsConstructedGenericType
-            ? $"{type.Name.Split('`')[0]}<{string.Join(", ", type.GenericTypeArguments.Select(Format))}>"
+            ? $"{type.Name.Split('`')[0]}<{string.Join(", ", type.GenericTypeArguments.Select(FormatTypeName))}>"
             : type.Name;
 
     public StateField? FindField(string name) => _fields.GetValueOrDefault(name);
@@ -109,33 +115,36 @@ internal sealed class TypeShape
 
     /// <summary>Adds the fields that one class of the hierarchy declares.</summary>
     /// <returns>Why they cannot be saved, or null.</returns>
-    private string? AddFields(Type level)
+    private string? AddFields(Type declaringType)
     {
-        var all = level.GetFields(Declared | BindingFlags.Instance);
-        var saved = all.Where(field => !field.IsDefined(typeof(NonSerializedAttribute))).ToList();
-        foreach (var field in saved)
+        var allFields = declaringType.GetFields(DeclaredMembers | BindingFlags.Instance);
+        var savedFields = allFields.Where(field => !field.IsDefined(typeof(NonSerializedAttribute))).ToList();
+        foreach (var field in savedFields)
         {
-            var name = StateField.NameOf(field);
-            name = _fields.ContainsKey(name) ? $"{level.Name}.{field.Name}" : name;
+            var name = StateField.GetSourceName(field);
+            name = _fields.ContainsKey(name) ? $"{declaringType.Name}.{field.Name}" : name;
             _fields.Add(name, new StateField(field, name));
         }
 
-        if (IsFramework(level))
+        if (IsFrameworkType(declaringType))
         {
-            var definition = level.IsGenericType ? level.GetGenericTypeDefinition() : level;
-            var isWrapper = Wrappers.Contains(definition) || typeof(ITuple).IsAssignableFrom(level);
+            var definition = declaringType.IsGenericType ? declaringType.GetGenericTypeDefinition() : declaringType;
+            var isWrapper = WrapperTypes.Contains(definition) || typeof(ITuple).IsAssignableFrom(declaringType);
             var isCollectionContract =
-                level.IsAbstract && level.Namespace?.StartsWith("System.Collections", StringComparison.Ordinal) == true;
-            var isStateless = all.Length == 0 && (level != Type || isCollectionContract);
-            return isWrapper || isStateless ? null : $"the framework type {Format(level)} is not supported";
+                declaringType.IsAbstract
+                && declaringType.Namespace?.StartsWith("System.Collections", StringComparison.Ordinal) == true;
+            var isStateless = allFields.Length == 0 && (declaringType != Type || isCollectionContract);
+            return isWrapper || isStateless
+                ? null
+                : $"the framework type {FormatTypeName(declaringType)} is not supported";
         }
 
-        if (level.GetMethod("Finalize", Declared | BindingFlags.Instance, Type.EmptyTypes) is not null)
+        if (declaringType.GetMethod("Finalize", DeclaredMembers | BindingFlags.Instance, Type.EmptyTypes) is not null)
         {
             return "types with a finalizer are not supported";
         }
 
-        return saved.Count < all.Length && _constructor is null && !Type.IsValueType && !Type.IsAbstract
+        return savedFields.Count < allFields.Length && _constructor is null && !Type.IsValueType && !Type.IsAbstract
             ? "it needs a parameterless constructor that initializes its [NonSerialized] fields"
             : null;
     }
@@ -147,17 +156,17 @@ internal sealed record StateField(FieldInfo Info, string Name)
 {
     /// <summary>Whether the field, or the property that it backs, has <see cref="JsonIgnoreAttribute"/>.</summary>
     public bool IsJsonIgnored { get; } =
-        Info.DeclaringType!.GetMember(NameOf(Info), TypeShape.Declared | BindingFlags.Instance)
+        Info.DeclaringType!.GetMember(GetSourceName(Info), TypeShape.DeclaredMembers | BindingFlags.Instance)
             .Any(member => member.IsDefined(typeof(JsonIgnoreAttribute)));
 
     /// <summary>Returns the name in the source code: that of the property or parameter for a generated field.</summary>
-    public static string NameOf(FieldInfo field) =>
+    public static string GetSourceName(FieldInfo field) =>
         field.Name.StartsWith('<') && field.Name.IndexOf('>') is > 1 and var end ? field.Name[1..end] : field.Name;
 
     /// <summary>Returns the field to name in an error about this one. It is never a framework's field.</summary>
-    public StateField? Within(StateField? owner) => IsDeclaredByFramework ? owner : this;
+    public StateField? GetReportedField(StateField? owner) => IsDeclaredByFramework ? owner : this;
 
-    public override string ToString() => $"{TypeShape.Format(Info.DeclaringType!)}.{NameOf(Info)}";
+    public override string ToString() => $"{TypeShape.FormatTypeName(Info.DeclaringType!)}.{GetSourceName(Info)}";
 
-    private bool IsDeclaredByFramework { get; } = TypeShape.IsFramework(Info.DeclaringType!);
+    private bool IsDeclaredByFramework { get; } = TypeShape.IsFrameworkType(Info.DeclaringType!);
 }

@@ -7,64 +7,64 @@ namespace Ordo.Server.Backends.Etcd;
 /// until somebody compacts it, and flushes small ones faster.</remarks>
 internal static class BatchCodec
 {
-    private const int MostCommands = 1 << 15; // A term has 16 bits for the place.
-    private const int MostBytes = 1 << 20; // Of all commands, unless one is alone. etcd takes requests of 1.5 MiB by default.
-    private const int LongestPatched = byte.MaxValue; // A place is one byte.
-    private const byte Patched = 0; // Where the length would stand: no command is empty.
+    private const int MaxCommands = 1 << 15; // A term has 16 bits for the place.
+    private const int MaxBytes = 1 << 20; // Of all commands, unless one is alone. etcd takes requests of 1.5 MiB by default.
+    private const int MaxPatchedLength = byte.MaxValue; // A place is one byte.
+    private const byte PatchMarker = 0; // Where the length would stand: no command is empty.
 
     /// <summary>Takes as many commands out of a queue as one batch holds.</summary>
-    public static ReadOnlyMemory<byte> Write(long ageMs, Queue<ReadOnlyMemory<byte>> commands)
+    public static ReadOnlyMemory<byte> Write(long clusterTimeMs, Queue<ReadOnlyMemory<byte>> commands)
     {
-        var value = new ByteWriter();
-        value.Var((ulong)ageMs);
-        ReadOnlySpan<byte> before = [];
+        var writer = new ByteWriter();
+        writer.WriteVarUInt64((ulong)clusterTimeMs);
+        ReadOnlySpan<byte> previous = [];
         for (
-            int taken = 0, bytes = 0;
-            taken < MostCommands && commands.TryPeek(out var next) && (taken == 0 || bytes + next.Length <= MostBytes);
-            taken++
+            int count = 0, bytes = 0;
+            count < MaxCommands && commands.TryPeek(out var next) && (count == 0 || bytes + next.Length <= MaxBytes);
+            count++
         )
         {
             var command = commands.Dequeue().Span;
-            if (!TryPatch(value, before, command))
+            if (!TryWritePatch(writer, previous, command))
             {
-                value.Blob(command);
+                writer.WriteLengthPrefixedBytes(command);
             }
 
             bytes += command.Length;
-            before = command;
+            previous = command;
         }
 
-        return value.WrittenMemory;
+        return writer.WrittenMemory;
     }
 
     /// <summary>Fills a list with the commands of a batch; false when it is none.</summary>
-    public static bool TryRead(ReadOnlyMemory<byte> value, out long ageMs, List<ReadOnlyMemory<byte>> commands)
+    public static bool TryRead(ReadOnlyMemory<byte> value, out long clusterTimeMs, List<ReadOnlyMemory<byte>> commands)
     {
         var reader = new ByteReader(value.Span);
-        ageMs = (long)reader.Var();
+        clusterTimeMs = (long)reader.ReadVarUInt64();
         commands.Clear();
-        Memory<byte> room = default; // One array for many commands: the collector has fewer to follow.
-        while (reader.Remaining > 0 && !reader.Failed && commands.Count < MostCommands)
+        Memory<byte> buffer = default; // One array for many commands: the collector has fewer to follow.
+        while (reader.Remaining > 0 && !reader.HasFailed && commands.Count < MaxCommands)
         {
-            if (reader.Blob().Length is > Patched and var length)
+            if (reader.ReadLengthPrefixedBytes().Length is > PatchMarker and var length)
             {
                 commands.Add(value.Slice(reader.Position - length, length));
                 continue;
             }
 
-            var patch = reader.Blob();
-            if (commands is not [.., { Length: <= LongestPatched } before] || patch.Length % 2 != 0)
+            var patch = reader.ReadLengthPrefixedBytes();
+            if (commands is not [.., { Length: <= MaxPatchedLength } previous] || patch.Length % 2 != 0)
             {
                 return false;
             }
 
-            room = room.Length >= before.Length ? room : new byte[16 * before.Length];
-            var command = room[..before.Length];
-            room = room[before.Length..];
-            before.CopyTo(command);
-            for (; patch is [var place, var changed, ..] && place < command.Length; patch = patch[2..])
+            buffer = buffer.Length >= previous.Length ? buffer : new byte[16 * previous.Length];
+            var command = buffer[..previous.Length];
+            buffer = buffer[previous.Length..];
+            previous.CopyTo(command);
+            for (; patch is [var offset, var newByte, ..] && offset < command.Length; patch = patch[2..])
             {
-                command.Span[place] = changed;
+                command.Span[offset] = newByte;
             }
 
             if (!patch.IsEmpty)
@@ -75,26 +75,26 @@ internal static class BatchCodec
             commands.Add(command);
         }
 
-        return reader.IsComplete;
+        return reader.IsFullyConsumed;
     }
 
     /// <summary>
     /// Writes the places where a command differs from the one before it, each with its byte, if that is shorter.
     /// </summary>
-    private static bool TryPatch(ByteWriter value, ReadOnlySpan<byte> before, ReadOnlySpan<byte> command)
+    private static bool TryWritePatch(ByteWriter writer, ReadOnlySpan<byte> previous, ReadOnlySpan<byte> command)
     {
-        if (command.Length != before.Length || command.Length > LongestPatched)
+        if (command.Length != previous.Length || command.Length > MaxPatchedLength)
         {
             return false;
         }
 
-        Span<byte> patch = stackalloc byte[2 * LongestPatched];
+        Span<byte> patch = stackalloc byte[2 * MaxPatchedLength];
         var length = 0;
-        for (var place = 0; place < command.Length; place++)
+        for (var offset = 0; offset < command.Length; offset++)
         {
-            if (command[place] != before[place])
+            if (command[offset] != previous[offset])
             {
-                (patch[length++], patch[length++]) = ((byte)place, command[place]);
+                (patch[length++], patch[length++]) = ((byte)offset, command[offset]);
             }
         }
 
@@ -103,8 +103,8 @@ internal static class BatchCodec
             return false;
         }
 
-        value.Byte(Patched);
-        value.Blob(patch[..length]);
+        writer.WriteByte(PatchMarker);
+        writer.WriteLengthPrefixedBytes(patch[..length]);
         return true;
     }
 }

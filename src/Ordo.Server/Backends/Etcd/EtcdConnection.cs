@@ -13,19 +13,19 @@ namespace Ordo.Server.Backends.Etcd;
 /// <remarks>Calls throw an <see cref="RpcException"/> only when etcd refuses, and would do so again.</remarks>
 internal sealed partial class EtcdConnection : IDisposable
 {
-    private const int SilentAfterMs = 3000; // Longer than an election of etcd takes by default.
-    private static readonly TimeSpan CallLimit = TimeSpan.FromSeconds(2); // A call that its leader's death has lost is made again.
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
+    private const int OutageThresholdMs = 3000; // Longer than an election of etcd takes by default.
+    private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(2); // A call that its leader's death has lost is made again.
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(100);
 
     private readonly EtcdOptions _options;
     private readonly ILogger _log;
     private readonly CancellationToken _stop;
     private readonly GrpcChannel[] _channels;
     private readonly X509Certificate2? _certificate;
-    private Stay _stay;
+    private ServerSelection _current;
     private Metadata? _headers;
     private Outage? _outage;
-    private (ulong Leader, Stay? From) _sought;
+    private (ulong Leader, ServerSelection? From) _lastLeaderSearch;
 
     public EtcdConnection(EtcdOptions options, ILogger log, CancellationToken stop)
     {
@@ -33,7 +33,9 @@ internal sealed partial class EtcdConnection : IDisposable
         try
         {
             _certificate =
-                options.Certificate.Length > 0 ? PemCertificate.Load(options.Certificate, options.Key) : null;
+                options.CertificateFile.Length > 0
+                    ? PemCertificate.Load(options.CertificateFile, options.KeyFile)
+                    : null;
             _channels =
             [
                 .. options.Servers.Select(server =>
@@ -42,7 +44,7 @@ internal sealed partial class EtcdConnection : IDisposable
                         new GrpcChannelOptions
                         {
                             MaxReceiveMessageSize = null,
-                            HttpClient = new HttpClient(Handler(options, _certificate))
+                            HttpClient = new HttpClient(CreateHttpHandler(options, _certificate))
                             {
                                 Timeout = Timeout.InfiniteTimeSpan,
                             },
@@ -60,38 +62,42 @@ internal sealed partial class EtcdConnection : IDisposable
             );
         }
 
-        _stay = StayAt(0);
+        _current = CreateSelection(0);
     }
 
     public string Name => $"etcd at {string.Join(", ", _options.Servers)}";
 
     /// <summary>What to tell callers while no majority of etcd has answered for some seconds; else null.</summary>
-    public string? Silence => _outage is { IsLong: true } outage ? outage.Sentence : null;
+    public string? OutageMessage => _outage is { ExceedsThreshold: true } outage ? outage.Message : null;
 
     /// <summary>Whether etcd has no room for a write.</summary>
-    public static bool IsFull(RpcException failure) => failure.StatusCode == StatusCode.ResourceExhausted;
+    public static bool IsNoSpaceError(RpcException failure) => failure.StatusCode == StatusCode.ResourceExhausted;
 
     /// <summary>Calls until there is an answer.</summary>
-    /// <param name="limit">How long one try may take; by default two seconds.</param>
-    public async Task<T> CallAsync<T>(Func<CallInvoker, CallOptions, AsyncUnaryCall<T>> call, TimeSpan? limit = null)
+    /// <param name="timeout">How long one try may take; by default two seconds.</param>
+    public async Task<T> CallAsync<T>(Func<CallInvoker, CallOptions, AsyncUnaryCall<T>> call, TimeSpan? timeout = null)
         where T : class
     {
         while (true)
         {
             if (
-                await TryAsync(_stay, (server, options) => call(server, options).ResponseAsync, limit ?? CallLimit) is
-                { } answer
+                await TryCallAsync(
+                    _current,
+                    (server, options) => call(server, options).ResponseAsync,
+                    timeout ?? CallTimeout
+                ) is
+                { } response
             )
             {
-                return answer;
+                return response;
             }
         }
     }
 
     /// <summary>Renews a lease; null when the outcome is not known.</summary>
     public Task<LeaseKeepAliveResponse?> KeepAliveAsync(long lease) =>
-        TryAsync(
-            _stay,
+        TryCallAsync(
+            _current,
             async (server, options) =>
             {
                 using var call = new Lease.LeaseClient(server).LeaseKeepAlive(options);
@@ -99,25 +105,25 @@ internal sealed partial class EtcdConnection : IDisposable
                 await call.RequestStream.CompleteAsync();
                 return (await call.ResponseStream.ReadAllAsync().ToListAsync()).FirstOrDefault()!;
             },
-            CallLimit
+            CallTimeout
         );
 
     /// <summary>What a watch says until its server fails, loses its leader, or is left for another one.</summary>
     public async IAsyncEnumerable<WatchResponse> WatchAsync(WatchRequest request)
     {
-        var stay = _stay;
-        using var ends = CancellationTokenSource.CreateLinkedTokenSource(_stop, stay.Left.Token);
-        using var watch = await TryAsync(stay, OpenAsync, CallLimit);
-        for (var hasNews = watch is not null; hasNews; )
+        var selection = _current;
+        using var watchStop = CancellationTokenSource.CreateLinkedTokenSource(_stop, selection.Deselected.Token);
+        using var watch = await TryCallAsync(selection, OpenAsync, CallTimeout);
+        for (var hasResponse = watch is not null; hasResponse; )
         {
             yield return watch!.ResponseStream.Current;
             try
             {
-                hasNews = await watch.ResponseStream.MoveNext(CancellationToken.None);
+                hasResponse = await watch.ResponseStream.MoveNext(CancellationToken.None);
             }
-            catch (RpcException failure) when (Passes(failure))
+            catch (RpcException failure) when (IsTransient(failure))
             {
-                hasNews = false; // The next one finds out what is the matter.
+                hasResponse = false; // The next one finds out what is the matter.
             }
         }
 
@@ -126,11 +132,11 @@ internal sealed partial class EtcdConnection : IDisposable
             CallOptions options
         )
         {
-            ends.CancelAfter(CallLimit);
-            var call = new Watch.WatchClient(server).Watch(options.Headers, cancellationToken: ends.Token);
+            watchStop.CancelAfter(CallTimeout);
+            var call = new Watch.WatchClient(server).Watch(options.Headers, cancellationToken: watchStop.Token);
             await call.RequestStream.WriteAsync(request);
             var isOpen = await call.ResponseStream.MoveNext(CancellationToken.None);
-            ends.CancelAfter(Timeout.Infinite);
+            watchStop.CancelAfter(Timeout.Infinite);
             return isOpen
                 ? call
                 : throw new RpcException(new Status(StatusCode.Unavailable, "it ends watches at once"));
@@ -140,17 +146,17 @@ internal sealed partial class EtcdConnection : IDisposable
     /// <summary>
     /// Asks the server how it is, and leaves it for the one that leads, which knows one hop sooner what is ordered.
     /// </summary>
-    public async Task<StatusResponse> StatusAsync()
+    public async Task<StatusResponse> GetStatusAsync()
     {
         var status = await CallAsync(
             (server, call) => new Maintenance.MaintenanceClient(server).StatusAsync(new StatusRequest(), call)
         );
-        if (status.Leader != status.Header.MemberId && _sought != (status.Leader, _stay)) // Once: it may be none of the list.
+        if (status.Leader != status.Header.MemberId && _lastLeaderSearch != (status.Leader, _current)) // Once: it may be none of the list.
         {
-            _sought = (status.Leader, _stay);
+            _lastLeaderSearch = (status.Leader, _current);
             for (var server = 0; server < _channels.Length; server++)
             {
-                _ = GoIfLeadsAsync(_sought.From, server);
+                _ = SwitchIfLeaderAsync(_lastLeaderSearch.From, server);
             }
         }
 
@@ -163,19 +169,19 @@ internal sealed partial class EtcdConnection : IDisposable
         _certificate?.Dispose();
     }
 
-    private async Task GoIfLeadsAsync(Stay from, int server)
+    private async Task SwitchIfLeaderAsync(ServerSelection from, int server)
     {
         try
         {
             var status = await new Maintenance.MaintenanceClient(_channels[server]).StatusAsync(
                 new StatusRequest(),
                 _headers,
-                DateTime.UtcNow + CallLimit,
+                DateTime.UtcNow + CallTimeout,
                 _stop
             );
             if (status.Leader == status.Header.MemberId)
             {
-                await LeaveAsync(from, server);
+                await SwitchServerAsync(from, server);
             }
         }
         catch (RpcException)
@@ -185,66 +191,70 @@ internal sealed partial class EtcdConnection : IDisposable
     }
 
     /// <summary>Calls once; null when the outcome is not known.</summary>
-    private async Task<T?> TryAsync<T>(Stay stay, Func<CallInvoker, CallOptions, Task<T>> call, TimeSpan limit)
+    private async Task<T?> TryCallAsync<T>(
+        ServerSelection selection,
+        Func<CallInvoker, CallOptions, Task<T>> call,
+        TimeSpan timeout
+    )
         where T : class
     {
-        var askedAtMs = Environment.TickCount64;
+        var startedAtMs = Environment.TickCount64;
         try
         {
-            var answer = await call(
-                stay.Calls,
-                new CallOptions(_headers ??= await HeadersAsync(stay), DateTime.UtcNow + limit, _stop)
+            var response = await call(
+                selection.Invoker,
+                new CallOptions(_headers ??= await CreateHeadersAsync(selection), DateTime.UtcNow + timeout, _stop)
             );
-            if (Interlocked.Exchange(ref _outage, null) is { IsTold: true })
+            if (Interlocked.Exchange(ref _outage, null) is { IsLogged: true })
             {
-                LogBack(Name);
+                LogOutageEnded(Name);
             }
 
-            return answer;
+            return response;
         }
-        catch (RpcException failure) when (Passes(failure))
+        catch (RpcException failure) when (IsTransient(failure))
         {
             _stop.ThrowIfCancellationRequested();
             _headers = null; // The token may have expired.
-            if (await LeaveAsync(stay, (stay.Server + 1) % _channels.Length))
+            if (await SwitchServerAsync(selection, (selection.ServerIndex + 1) % _channels.Length))
             {
-                Missed(failure.Status, askedAtMs);
+                RecordFailure(failure.Status, startedAtMs);
             }
 
-            await Task.Delay(Pause, _stop);
+            await Task.Delay(RetryDelay, _stop);
             return null;
         }
     }
 
-    private void Missed(Status failure, long askedAtMs)
+    private void RecordFailure(Status failure, long startedAtMs)
     {
         var reason = failure.StatusCode is StatusCode.DeadlineExceeded or StatusCode.Cancelled
             ? "no answer in time"
             : failure.DebugException?.GetBaseException().Message ?? failure.Detail;
-        var sentence =
+        var message =
             $"No {Name} orders anything ({reason.TrimEnd('.')}). See whether a majority of its servers runs, and whether etcd:servers is right: with https:// for TLS.";
-        var before = _outage;
-        var outage = new Outage(before?.SinceMs ?? askedAtMs, sentence);
-        _outage = outage = outage with { IsTold = outage.IsLong };
-        if (outage.IsTold && before is not { IsTold: true })
+        var previous = _outage;
+        var outage = new Outage(previous?.StartedAtMs ?? startedAtMs, message);
+        _outage = outage = outage with { IsLogged = outage.ExceedsThreshold };
+        if (outage.IsLogged && previous is not { IsLogged: true })
         {
-            LogSilent(sentence);
+            LogOutage(message);
         }
     }
 
     /// <summary>Of several calls that fail together, one goes on: false for the others.</summary>
-    private async Task<bool> LeaveAsync(Stay stay, int server)
+    private async Task<bool> SwitchServerAsync(ServerSelection selection, int server)
     {
-        var leaves = Interlocked.CompareExchange(ref _stay, StayAt(server), stay) == stay;
-        await stay.Left.CancelAsync();
-        return leaves;
+        var switched = Interlocked.CompareExchange(ref _current, CreateSelection(server), selection) == selection;
+        await selection.Deselected.CancelAsync();
+        return switched;
     }
 
-    private Stay StayAt(int server) =>
+    private ServerSelection CreateSelection(int server) =>
         new(server, _channels[server].CreateCallInvoker(), new CancellationTokenSource());
 
     /// <summary>A token gets old, too, when somebody changes users or roles.</summary>
-    private static bool Passes(RpcException failure) =>
+    private static bool IsTransient(RpcException failure) =>
         failure.StatusCode
             is StatusCode.Unavailable
                 or StatusCode.DeadlineExceeded
@@ -256,7 +266,7 @@ internal sealed partial class EtcdConnection : IDisposable
         || failure.Status.Detail is "etcdserver: revision of auth store is old" or "etcdserver: too many requests";
 
     /// <summary>What each call says: who makes it, and that a server without a leader is to end it.</summary>
-    private async Task<Metadata> HeadersAsync(Stay stay)
+    private async Task<Metadata> CreateHeadersAsync(ServerSelection selection)
     {
         var headers = new Metadata { { "hasleader", "true" } };
         if (_options.User.Split(':', 2) is [var name, var password])
@@ -265,10 +275,10 @@ internal sealed partial class EtcdConnection : IDisposable
             headers.Add(
                 "token",
                 (
-                    await new Auth.AuthClient(stay.Calls).AuthenticateAsync(
+                    await new Auth.AuthClient(selection.Invoker).AuthenticateAsync(
                         request,
                         headers,
-                        DateTime.UtcNow + CallLimit,
+                        DateTime.UtcNow + CallTimeout,
                         _stop
                     )
                 ).Token
@@ -278,17 +288,17 @@ internal sealed partial class EtcdConnection : IDisposable
         return headers;
     }
 
-    private static SocketsHttpHandler Handler(EtcdOptions options, X509Certificate2? certificate)
+    private static SocketsHttpHandler CreateHttpHandler(EtcdOptions options, X509Certificate2? certificate)
     {
         var tls = new SslClientAuthenticationOptions();
-        if (options.Authority.Length > 0)
+        if (options.CaFile.Length > 0)
         {
             var policy = new X509ChainPolicy
             {
                 TrustMode = X509ChainTrustMode.CustomRootTrust,
                 RevocationMode = X509RevocationMode.NoCheck,
             };
-            policy.CustomTrustStore.ImportFromPemFile(options.Authority);
+            policy.CustomTrustStore.ImportFromPemFile(options.CaFile);
             tls.CertificateChainPolicy = policy;
         }
 
@@ -304,24 +314,24 @@ internal sealed partial class EtcdConnection : IDisposable
             UseCookies = false,
             AllowAutoRedirect = false,
             ActivityHeadersPropagator = null,
-            ConnectTimeout = CallLimit,
+            ConnectTimeout = CallTimeout,
             EnableMultipleHttp2Connections = true,
             KeepAlivePingDelay = TimeSpan.FromSeconds(10),
             KeepAlivePingTimeout = TimeSpan.FromSeconds(5),
         };
     }
 
-    [LoggerMessage(EventId = 60, Level = LogLevel.Warning, Message = "{Sentence} This member goes on asking.")]
-    private partial void LogSilent(string sentence);
+    [LoggerMessage(EventId = 60, Level = LogLevel.Warning, Message = "{Message} This member goes on asking.")]
+    private partial void LogOutage(string message);
 
     [LoggerMessage(EventId = 61, Level = LogLevel.Warning, Message = "{Name} answers again.")]
-    private partial void LogBack(string name);
+    private partial void LogOutageEnded(string name);
 
     /// <summary>The time for which one server is asked.</summary>
-    private sealed record Stay(int Server, CallInvoker Calls, CancellationTokenSource Left);
+    private sealed record ServerSelection(int ServerIndex, CallInvoker Invoker, CancellationTokenSource Deselected);
 
-    private sealed record Outage(long SinceMs, string Sentence, bool IsTold = false)
+    private sealed record Outage(long StartedAtMs, string Message, bool IsLogged = false)
     {
-        public bool IsLong => Environment.TickCount64 - SinceMs >= SilentAfterMs;
+        public bool ExceedsThreshold => Environment.TickCount64 - StartedAtMs >= OutageThresholdMs;
     }
 }

@@ -18,86 +18,86 @@ namespace Ordo.Server.Backends.Etcd;
 internal sealed class EtcdLeader
 {
     /// <summary>Where a restored state stands: no key of etcd has this revision.</summary>
-    public const long Restored = 1;
+    public const long RestoredRevision = 1;
 
-    private const int PlaceBits = 16;
-    private const int MostAhead = 1 << 16; // Entries that the member has not taken yet: some megabytes.
-    private const int MostRanges = 100; // etcd takes 128 operations in a transaction by default.
-    private static readonly Term Reign = new(1); // It never ends.
+    private const int BatchOffsetBits = 16;
+    private const int MaxUnacknowledgedEntries = 1 << 16; // Entries that the member has not taken yet: some megabytes.
+    private const int MaxRanges = 100; // etcd takes 128 operations in a transaction by default.
+    private static readonly Term LeaderTerm = new(1); // It never ends.
 
     private readonly MemberId _self;
-    private readonly ulong _boot;
-    private readonly Queue<ReadOnlyMemory<byte>> _waiting = new();
-    private readonly Gathering _gathering = new();
-    private readonly List<long> _reads = [];
-    private readonly List<(long Revision, long Ticket)> _confirmed = [];
-    private readonly Queue<(LogIndex Last, long Revision)> _behindSnapshot = new();
-    private readonly Dictionary<MemberId, BatchName> _reached = []; // Up to these, the batches of each member bring nothing new.
-    private readonly List<ReadOnlyMemory<byte>> _commands = [];
-    private LogIndex _index;
-    private LogIndex _accepted;
-    private Term _at;
-    private long _delivered;
-    private bool _hasInstalled; // The newest that the member has came with another one's snapshot.
+    private readonly ulong _incarnation;
+    private readonly Queue<ReadOnlyMemory<byte>> _pendingCommands = new();
+    private readonly BatchLingerPolicy _lingerPolicy = new();
+    private readonly List<long> _pendingReads = [];
+    private readonly List<(long Revision, long RequestId)> _confirmedReads = [];
+    private readonly Queue<(LogIndex LastIndex, long Revision)> _batchesAfterSnapshot = new();
+    private readonly Dictionary<MemberId, BatchId> _lastBatchByMember = []; // Up to these, the batches of each member bring nothing new.
+    private readonly List<ReadOnlyMemory<byte>> _decodedCommands = [];
+    private LogIndex _lastIndex;
+    private LogIndex _matchIndex;
+    private Term _lastTerm;
+    private long _appendedRevision;
+    private bool _hasInstalledSnapshot; // The newest that the member has came with another one's snapshot.
 
-    private ulong _next = 1; // The number of the command that the member is to forward next.
-    private ulong _back = 1; // The commands before this one are in batches that have come back.
-    private bool _isStoring;
-    private string? _underWay; // The batch that has left, and has not come back.
+    private ulong _nextCommandNumber = 1; // The number of the command that the member is to forward next.
+    private ulong _firstUncommittedNumber = 1; // The commands before this one are in batches that have come back.
+    private bool _isPutInFlight;
+    private string? _inFlightKey; // The batch that has left, and has not come back.
 
     /// <summary>Begins behind the snapshot that a member has found in its directory.</summary>
-    public EtcdLeader(MemberId self, Recovered recovered)
+    public EtcdLeader(MemberId self, RecoveredState recovered)
     {
-        (_self, _boot) = (self, recovered.Start.Boot);
-        BeginBehind(recovered.Order.SnapshotIndex, recovered.Order.SnapshotTerm);
-        foreach (var member in Enumerable.Range(1, MemberId.Max).Select(number => new MemberId(number)))
+        (_self, _incarnation) = (self, recovered.IncarnationRecord.Incarnation);
+        ResetToSnapshot(recovered.RaftState.SnapshotIndex, recovered.RaftState.SnapshotTerm);
+        foreach (var member in Enumerable.Range(1, MemberId.MaxValue).Select(number => new MemberId(number)))
         {
-            if (recovered.State.LastApplied(member) is (var boot, > 0 and var number))
+            if (recovered.State.GetLastApplied(member) is (var incarnation, > 0 and var number))
             {
-                _reached[member] = new BatchName(member, boot, number);
+                _lastBatchByMember[member] = new BatchId(member, incarnation, number);
             }
         }
     }
 
     /// <summary>What the member is to hear; whoever sends it empties the list.</summary>
-    public List<PeerMessage> Messages { get; } = [];
+    public List<PeerMessage> Outbox { get; } = [];
 
     /// <summary>
     /// The create revision of the newest batch that the member got: it must be there as long as no newer one is.
     /// </summary>
-    public long Revision { get; private set; }
+    public long LastRevision { get; private set; }
 
     /// <summary>That batch; null while the member has only its snapshot.</summary>
-    public StoredKey? Newest { get; private set; }
+    public StoredKey? LastBatch { get; private set; }
 
     /// <summary>The batch of this member that etcd has taken, and not delivered yet: it must be there, too.</summary>
-    public string? Awaited => _isStoring ? null : _underWay;
+    public string? PendingBatchKey => _isPutInFlight ? null : _inFlightKey;
 
     /// <summary>
     /// The newest batch that a durable snapshot of the member covers: this one must stay, and what was before it may
     /// go.
     /// </summary>
-    public long Covered { get; private set; }
+    public long SnapshotRevision { get; private set; }
 
     /// <summary>Whether the member has got more than its durable snapshots hold.</summary>
-    public bool HasUnsaved => _behindSnapshot.Count > 0;
+    public bool HasEntriesAfterSnapshot => _batchesAfterSnapshot.Count > 0;
 
     /// <summary>Whether the member has to take what it got before more is delivered.</summary>
-    public bool IsFarAhead => _index - _accepted > MostAhead;
+    public bool IsMemberLagging => _lastIndex - _matchIndex > MaxUnacknowledgedEntries;
 
     /// <summary>
-    /// When <see cref="TakeBatch"/> is to be asked again although nothing has happened: commands gather until then.
+    /// When <see cref="DequeueBatch"/> is to be asked again although nothing has happened: commands gather until then.
     /// </summary>
-    public Instant HeldUntil { get; private set; } = Instant.Forever;
+    public Instant LingerUntil { get; private set; } = Instant.DistantFuture;
 
     /// <summary>
     /// Up to where the member has a snapshot that comes in; <see cref="long.MaxValue"/> once it is its state.
     /// </summary>
-    public long Installed { get; private set; }
+    public long InstalledSnapshotBytes { get; private set; }
 
-    public HeardAge Age { get; } = new();
+    public EtcdClusterClock Clock { get; } = new();
 
-    private ulong FirstWaiting => _next - (ulong)_waiting.Count;
+    private ulong FirstPendingNumber => _nextCommandNumber - (ulong)_pendingCommands.Count;
 
     /// <summary>Takes what the member says to its leader.</summary>
     public void Receive(PeerMessage message)
@@ -105,82 +105,89 @@ internal sealed class EtcdLeader
         switch (message)
         {
             case ForwardedCommands forwarded:
-                Take(forwarded);
+                HandleForwardedCommands(forwarded);
                 break;
             case ReadIndexRequest read:
-                _reads.Add(read.Ticket);
+                _pendingReads.Add(read.Ticket);
                 break;
             case SnapshotProgress progress:
-                Installed = Math.Max(Installed, progress.NextOffset);
+                InstalledSnapshotBytes = Math.Max(InstalledSnapshotBytes, progress.NextOffset);
                 break;
             case AppendAccepted accepted:
-                _accepted = LogIndex.Max(_accepted, accepted.Match);
-                Installed = _hasInstalled && accepted.Match >= _index ? long.MaxValue : Installed;
+                _matchIndex = LogIndex.Max(_matchIndex, accepted.MatchIndex);
+                InstalledSnapshotBytes =
+                    _hasInstalledSnapshot && accepted.MatchIndex >= _lastIndex ? long.MaxValue : InstalledSnapshotBytes;
                 break;
             case AppendRejected rejected:
                 throw new MemberInvariantException(
-                    $"This member lacks what was ordered before {rejected.Rejected}. Start it again."
+                    $"This member lacks what was ordered before {rejected.RejectedIndex}. Start it again."
                 );
         }
     }
 
     /// <summary>etcd answers, and so there is a leader.</summary>
-    public void Beat() => Messages.Add(new Heartbeat(Reign, Commit: default, Round: 0));
+    public void SendHeartbeat() => Outbox.Add(new Heartbeat(LeaderTerm, LeaderCommit: default, Round: 0));
 
     /// <summary>Gives the member a piece of another one's snapshot: the log goes on behind it.</summary>
-    public void Install(SnapshotChunk piece)
+    public void SendSnapshotChunk(SnapshotChunk chunk)
     {
-        BeginBehind(piece.Index, piece.IndexTerm);
-        (_hasInstalled, _underWay, _back) = (true, null, FirstWaiting); // What was under way may be in it.
-        if (piece.Offset == 0)
+        ResetToSnapshot(chunk.LastIncludedIndex, chunk.LastIncludedTerm);
+        (_hasInstalledSnapshot, _inFlightKey, _firstUncommittedNumber) = (true, null, FirstPendingNumber); // What was under way may be in it.
+        if (chunk.Offset == 0)
         {
-            (Installed, Newest) = (0, null); // It may be the second one in this life.
-            _behindSnapshot.Clear();
+            (InstalledSnapshotBytes, LastBatch) = (0, null); // It may be the second one in this life.
+            _batchesAfterSnapshot.Clear();
         }
 
-        Messages.Add(piece with { Term = Reign });
+        Outbox.Add(chunk with { Term = LeaderTerm });
     }
 
     /// <summary>
-    /// The next batch for etcd, if there is one. No other follows before this one is <see cref="Stored"/> and back.
+    /// The next batch for etcd, if there is one. No other follows before this one is <see cref="OnBatchStored"/> and back.
     /// </summary>
-    public (string Name, ReadOnlyMemory<byte> Value)? TakeBatch(Instant now)
+    public (string Name, ReadOnlyMemory<byte> Value)? DequeueBatch(Instant now)
     {
-        HeldUntil = Instant.Forever;
-        var waiting = _waiting.Count;
-        if (waiting == 0 || _isStoring || _underWay is not null || Age.At(now) is not { } age)
+        LingerUntil = Instant.DistantFuture;
+        var pendingCount = _pendingCommands.Count;
+        if (
+            pendingCount == 0
+            || _isPutInFlight
+            || _inFlightKey is not null
+            || Clock.Estimate(now) is not { } clusterTimeMs
+        )
         {
             return null;
         }
 
-        if (_gathering.HoldsUntil(now, waiting) is { } until)
+        if (_lingerPolicy.GetLingerDeadline(now, pendingCount) is { } until)
         {
-            HeldUntil = until;
+            LingerUntil = until;
             return null;
         }
 
-        var name = new BatchName(_self, _boot, FirstWaiting);
-        var value = BatchCodec.Write(age, _waiting);
-        _gathering.Left(now, waiting, wasFull: _waiting.Count > 0);
-        (_isStoring, _underWay) = (true, name.KeyFor(value));
-        return (_underWay, value);
+        var batchId = new BatchId(_self, _incarnation, FirstPendingNumber);
+        var value = BatchCodec.Write(clusterTimeMs, _pendingCommands);
+        _lingerPolicy.OnBatchSent(now, pendingCount, wasFull: _pendingCommands.Count > 0);
+        (_isPutInFlight, _inFlightKey) = (true, batchId.ToKey(value));
+        return (_inFlightKey, value);
     }
 
     /// <summary>etcd has the batch that was taken last.</summary>
-    public void Stored() => _isStoring = false;
+    public void OnBatchStored() => _isPutInFlight = false;
 
     /// <summary>
     /// Whether the log goes on with the member's newest batch, and with no other that got its revision after a restore.
     /// </summary>
-    /// <param name="first">The oldest one from <see cref="Revision"/> on.</param>
-    public bool GoesOnWith(StoredKey? first) =>
-        Revision <= Restored
+    /// <param name="first">The oldest one from <see cref="LastRevision"/> on.</param>
+    public bool MatchesLastBatch(StoredKey? first) =>
+        LastRevision <= RestoredRevision
         || (
-            first?.Created == Revision
+            first?.CreateRevision == LastRevision
             && (
-                Newest is not null
-                    ? first.Name == Newest.Name
-                    : _hasInstalled || !IsNew(BatchName.Of(first) ?? throw first.Foreign())
+                LastBatch is not null
+                    ? first.Name == LastBatch.Name
+                    : _hasInstalledSnapshot
+                        || !IsNewBatch(BatchId.TryParse(first) ?? throw first.CreateInvalidValueException())
             )
         );
 
@@ -188,36 +195,36 @@ internal sealed class EtcdLeader
     /// Batches of all members, in the order of their create revisions. What the member has of them is passed over.
     /// </summary>
     /// <exception cref="MemberInvariantException">One of them is none, or comes from a copy of this member.</exception>
-    public void Deliver(IEnumerable<StoredKey> batches, Instant now)
+    public void AppendBatches(IEnumerable<StoredKey> batches, Instant now)
     {
         foreach (var batch in batches)
         {
-            if (batch.Created > _delivered) // Else a first try has come after the second.
+            if (batch.CreateRevision > _appendedRevision) // Else a first try has come after the second.
             {
-                Deliver(batch, now);
+                AppendBatch(batch, now);
             }
         }
 
-        AnswerReads();
+        ReplyToConfirmedReads();
     }
 
     /// <summary>The member has a durable snapshot up to an entry.</summary>
-    public void Saved(LogIndex index)
+    public void OnSnapshotSaved(LogIndex index)
     {
-        while (_behindSnapshot.TryPeek(out var oldest) && oldest.Last <= index)
+        while (_batchesAfterSnapshot.TryPeek(out var oldest) && oldest.LastIndex <= index)
         {
-            Covered = _behindSnapshot.Dequeue().Revision;
+            SnapshotRevision = _batchesAfterSnapshot.Dequeue().Revision;
         }
     }
 
     /// <summary>
     /// The reads that are to be answered once the member has all commands that are in etcd from now on.
     /// </summary>
-    public List<long> TakeReads()
+    public List<long> DequeueReads()
     {
-        List<long> taken = [.. _reads];
-        _reads.Clear();
-        return taken;
+        List<long> reads = [.. _pendingReads];
+        _pendingReads.Clear();
+        return reads;
     }
 
     /// <summary>
@@ -226,65 +233,71 @@ internal sealed class EtcdLeader
     /// <remarks>
     /// A put that lands before that is a repeat, or comes from an earlier boot: the state drops both (PROMISES 12).
     /// </remarks>
-    public List<KeyRange> Lacking()
+    public List<KeyRange> GetMissingRanges()
     {
         List<KeyRange> ranges = [];
-        var from = BatchName.Log;
+        var from = BatchId.LogPrefix;
         foreach (
-            var reached in _reached
-                .Values.Select(name => name.ToString())
+            var lastKey in _lastBatchByMember
+                .Values.Select(batchId => batchId.ToString())
                 .Order(StringComparer.Ordinal)
-                .Take(MostRanges)
+                .Take(MaxRanges)
         )
         {
-            ranges.Add(new KeyRange(from, reached[..(reached.LastIndexOf('/') + 1)]));
-            from = $"{reached}."; // It sorts behind the hyphen before any hash.
+            ranges.Add(new KeyRange(from, lastKey[..(lastKey.LastIndexOf('/') + 1)]));
+            from = $"{lastKey}."; // It sorts behind the hyphen before any hash.
         }
 
-        return [.. ranges, KeyRange.Of(BatchName.Log) with { From = from }];
+        return [.. ranges, KeyRange.ForKeyOrPrefix(BatchId.LogPrefix) with { Start = from }];
     }
 
     /// <summary>
-    /// This is what was <see cref="Lacking"/>, with the floor, at some moment after the reads had come.
+    /// This is what was <see cref="GetMissingRanges"/>, with the floor, at some moment after the reads had come.
     /// </summary>
-    public void Confirm(KeysRead found, List<long> reads)
+    public void ConfirmReads(KeyReadResult result, List<long> reads)
     {
-        var revision = found
-            .Below(BatchName.Log)
-            .Select(batch => batch.Created)
-            .Append(found.Floor)
-            .Append(Revision)
+        var revision = result
+            .WithPrefix(BatchId.LogPrefix)
+            .Select(batch => batch.CreateRevision)
+            .Append(result.LogStartRevision)
+            .Append(LastRevision)
             .Max();
-        _confirmed.AddRange(reads.Select(ticket => (revision, ticket)));
-        AnswerReads();
+        _confirmedReads.AddRange(reads.Select(requestId => (revision, requestId)));
+        ReplyToConfirmedReads();
     }
 
-    private void BeginBehind(LogIndex index, Term at)
+    private void ResetToSnapshot(LogIndex index, Term term)
     {
-        (_index, _accepted, _at) = (index, index, at);
-        Revision = Covered = at.Value >> PlaceBits;
-        _delivered = Revision > Restored ? Revision - 1 : Revision; // A snapshot may end within a batch, whose rest comes again.
+        (_lastIndex, _matchIndex, _lastTerm) = (index, index, term);
+        LastRevision = SnapshotRevision = term.Value >> BatchOffsetBits;
+        _appendedRevision = LastRevision > RestoredRevision ? LastRevision - 1 : LastRevision; // A snapshot may end within a batch, whose rest comes again.
     }
 
-    private bool IsNew(BatchName name) => name.IsBehind(_reached.GetValueOrDefault(name.Member));
+    private bool IsNewBatch(BatchId batchId) => batchId.IsAfter(_lastBatchByMember.GetValueOrDefault(batchId.Member));
 
-    private void Deliver(StoredKey batch, Instant now)
+    private void AppendBatch(StoredKey batch, Instant now)
     {
-        if (BatchName.Of(batch) is not { } name || !BatchCodec.TryRead(batch.Value, out var age, _commands))
+        if (
+            BatchId.TryParse(batch) is not { } batchId
+            || !BatchCodec.TryRead(batch.Value, out var clusterTimeMs, _decodedCommands)
+        )
         {
-            throw batch.Foreign();
+            throw batch.CreateInvalidValueException();
         }
 
-        if (batch.Name == _underWay)
+        if (batch.Name == _inFlightKey)
         {
-            (_underWay, _back) = (null, FirstWaiting);
-            _gathering.CameBack(now, _waiting.Count);
+            (_inFlightKey, _firstUncommittedNumber) = (null, FirstPendingNumber);
+            _lingerPolicy.OnBatchCommitted(now, _pendingCommands.Count);
         }
         else if (
-            name.Member == _self
-            && (name with { Number = name.Number + (ulong)_commands.Count }).IsBehind(
-                new BatchName(_self, _boot, _back)
-            )
+            batchId.Member == _self
+            && (
+                batchId with
+                {
+                    FirstCommandNumber = batchId.FirstCommandNumber + (ulong)_decodedCommands.Count,
+                }
+            ).IsAfter(new BatchId(_self, _incarnation, _firstUncommittedNumber))
         )
         {
             // A later start; or this one, in a machine that was copied with its memory. Callers would get the answers
@@ -294,58 +307,65 @@ internal sealed class EtcdLeader
             );
         }
 
-        (Revision, Newest, _delivered) = (batch.Created, batch, batch.Created);
-        if (_commands is [var first, ..])
+        (LastRevision, LastBatch, _appendedRevision) = (batch.CreateRevision, batch, batch.CreateRevision);
+        if (_decodedCommands is [var first, ..])
         {
-            _reached[name.Member] = IsNew(name) ? name : _reached.GetValueOrDefault(name.Member, name);
-            _commands[0] = CommandCodec.WithTime(first.Span, age);
-            Append();
+            _lastBatchByMember[batchId.Member] = IsNewBatch(batchId)
+                ? batchId
+                : _lastBatchByMember.GetValueOrDefault(batchId.Member, batchId);
+            _decodedCommands[0] = CommandCodec.WithTime(first.Span, clusterTimeMs);
+            SendEntries();
         }
     }
 
     /// <summary>Gives the member the commands of the newest batch, but for those in its snapshot.</summary>
-    private void Append()
+    private void SendEntries()
     {
-        var (previous, previousTerm) = (_index, _at);
-        var had = (int)Math.Clamp(_at.Value - (Revision << PlaceBits), 0, _commands.Count);
-        var entries = new Entry[_commands.Count - had];
-        for (var place = had; place < _commands.Count; place++)
+        var (previous, previousTerm) = (_lastIndex, _lastTerm);
+        var skipCount = (int)Math.Clamp(_lastTerm.Value - (LastRevision << BatchOffsetBits), 0, _decodedCommands.Count);
+        var entries = new RaftEntry[_decodedCommands.Count - skipCount];
+        for (var offset = skipCount; offset < _decodedCommands.Count; offset++)
         {
-            (_index, _at) = (_index + 1, new Term((Revision << PlaceBits) + place + 1));
-            entries[place - had] = new Entry(_index, _at, EntryKind.Command, _commands[place]);
+            (_lastIndex, _lastTerm) = (_lastIndex + 1, new Term((LastRevision << BatchOffsetBits) + offset + 1));
+            entries[offset - skipCount] = new RaftEntry(
+                _lastIndex,
+                _lastTerm,
+                EntryKind.Command,
+                _decodedCommands[offset]
+            );
         }
 
         if (entries.Length > 0)
         {
-            _behindSnapshot.Enqueue((_index, Revision));
-            Messages.Add(new AppendRequest(Reign, previous, previousTerm, _index, entries));
+            _batchesAfterSnapshot.Enqueue((_lastIndex, LastRevision));
+            Outbox.Add(new AppendRequest(LeaderTerm, previous, previousTerm, _lastIndex, entries));
         }
     }
 
-    private void Take(ForwardedCommands forwarded)
+    private void HandleForwardedCommands(ForwardedCommands forwarded)
     {
-        if (forwarded.First > _next)
+        if (forwarded.FirstNumber > _nextCommandNumber)
         {
-            Messages.Add(new ForwardRefused(_boot, _next, Missing: true, Reason: null));
+            Outbox.Add(new ForwardRejected(_incarnation, _nextCommandNumber, HasMissingCommands: true, Reason: null));
             return;
         }
 
-        for (; _next - forwarded.First < (ulong)forwarded.Commands.Count; _next++)
+        for (; _nextCommandNumber - forwarded.FirstNumber < (ulong)forwarded.Commands.Count; _nextCommandNumber++)
         {
-            _waiting.Enqueue(forwarded.Commands[(int)(_next - forwarded.First)]);
+            _pendingCommands.Enqueue(forwarded.Commands[(int)(_nextCommandNumber - forwarded.FirstNumber)]);
         }
     }
 
-    private void AnswerReads()
+    private void ReplyToConfirmedReads()
     {
-        if (_confirmed.Count > 0)
+        if (_confirmedReads.Count > 0)
         {
-            Messages.AddRange(
-                _confirmed
-                    .Where(read => read.Revision <= _delivered)
-                    .Select(read => new ReadIndexReply(Reign, read.Ticket, _index))
+            Outbox.AddRange(
+                _confirmedReads
+                    .Where(read => read.Revision <= _appendedRevision)
+                    .Select(read => new ReadIndexReply(LeaderTerm, read.RequestId, _lastIndex))
             );
-            _confirmed.RemoveAll(read => read.Revision <= _delivered);
+            _confirmedReads.RemoveAll(read => read.Revision <= _appendedRevision);
         }
     }
 }

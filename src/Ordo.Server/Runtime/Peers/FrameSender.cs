@@ -9,30 +9,30 @@ namespace Ordo.Server.Runtime;
 /// <remarks>
 /// A send that the socket has room for is over when <see cref="Flush"/> returns, without another thread.
 /// </remarks>
-internal sealed class FrameSender(Stream stream, MemberMetrics metrics, CancellationTokenSource ended)
+internal sealed class FrameSender(Stream stream, MemberMetrics metrics, CancellationTokenSource connectionClosed)
 {
-    private const int MaxGatheredBytes = 32 * 1024 * 1024; // What the order keeps under way to a follower. More is dropped.
-    private const int MaxKeptBytes = 4 * 1024 * 1024; // Pieces of a snapshot fit. A larger buffer is not kept for the next messages.
+    private const int MaxPendingBytes = 32 * 1024 * 1024; // What the order keeps under way to a follower. More is dropped.
+    private const int MaxRetainedBufferBytes = 4 * 1024 * 1024; // Pieces of a snapshot fit. A larger buffer is not kept for the next messages.
 
     private readonly Lock _lock = new();
-    private ByteWriter _gathered = new(64 * 1024);
-    private ByteWriter _leaving = new(64 * 1024);
-    private Task _sending = Task.CompletedTask;
-    private int _frames;
-    private bool _sends;
-    private bool _closed;
+    private ByteWriter _pendingBuffer = new(64 * 1024);
+    private ByteWriter _sendBuffer = new(64 * 1024);
+    private Task _sendTask = Task.CompletedTask;
+    private int _pendingFrames;
+    private bool _isSending;
+    private bool _isClosed;
 
     /// <summary>Why the connection can take no more, when it was a send that failed.</summary>
-    public Exception? Failure { get; private set; }
+    public Exception? SendError { get; private set; }
 
     public void Add(PeerMessage message)
     {
         lock (_lock)
         {
-            if (_gathered.Length < MaxGatheredBytes && !_closed)
+            if (_pendingBuffer.Length < MaxPendingBytes && !_isClosed)
             {
-                FrameCodec.Write(_gathered, message);
-                _frames++;
+                FrameCodec.Write(_pendingBuffer, message);
+                _pendingFrames++;
             }
         }
     }
@@ -42,13 +42,13 @@ internal sealed class FrameSender(Stream stream, MemberMetrics metrics, Cancella
     {
         lock (_lock)
         {
-            if (_sends || _frames == 0 || _closed)
+            if (_isSending || _pendingFrames == 0 || _isClosed)
             {
                 return;
             }
 
-            _sends = true;
-            _sending = SendAsync();
+            _isSending = true;
+            _sendTask = SendAsync();
         }
     }
 
@@ -59,8 +59,8 @@ internal sealed class FrameSender(Stream stream, MemberMetrics metrics, Cancella
     {
         lock (_lock)
         {
-            _closed = true;
-            return _sending;
+            _isClosed = true;
+            return _sendTask;
         }
     }
 
@@ -68,30 +68,30 @@ internal sealed class FrameSender(Stream stream, MemberMetrics metrics, Cancella
     {
         try
         {
-            while (TakeGathered() is var (bytes, frames))
+            while (SwapBuffers() is var (bytes, frames))
             {
-                await stream.WriteAsync(bytes, ended.Token);
-                metrics.Sent(frames, bytes.Length);
+                await stream.WriteAsync(bytes, connectionClosed.Token);
+                metrics.RecordFramesSent(frames, bytes.Length);
             }
         }
         catch (Exception failure) when (failure is IOException or OperationCanceledException)
         {
-            Failure = failure;
-            await ended.CancelAsync(); // Nothing is sent any more: this object goes with its connection.
+            SendError = failure;
+            await connectionClosed.CancelAsync(); // Nothing is sent any more: this object goes with its connection.
         }
     }
 
-    private (ReadOnlyMemory<byte> Bytes, int Frames)? TakeGathered()
+    private (ReadOnlyMemory<byte> Bytes, int Frames)? SwapBuffers()
     {
         lock (_lock)
         {
-            _leaving = _leaving.Length > MaxKeptBytes ? new ByteWriter(64 * 1024) : _leaving;
-            _leaving.Clear();
-            (_leaving, _gathered) = (_gathered, _leaving);
-            var frames = _frames;
-            _frames = 0;
-            _sends = frames > 0;
-            return _sends ? (_leaving.WrittenMemory, frames) : null;
+            _sendBuffer = _sendBuffer.Length > MaxRetainedBufferBytes ? new ByteWriter(64 * 1024) : _sendBuffer;
+            _sendBuffer.Clear();
+            (_sendBuffer, _pendingBuffer) = (_pendingBuffer, _sendBuffer);
+            var frames = _pendingFrames;
+            _pendingFrames = 0;
+            _isSending = frames > 0;
+            return _isSending ? (_sendBuffer.WrittenMemory, frames) : null;
         }
     }
 }

@@ -9,7 +9,7 @@ internal interface IPeerHost
     MemberMetrics Metrics { get; }
 
     /// <summary>Whether the member belongs to a formed cluster, so that its peers are to be there.</summary>
-    bool IsFormed { get; }
+    bool IsBootstrapped { get; }
 
     /// <summary>With what members speak TLS to each other; null when this one does not.</summary>
     MemberCertificates? Certificates { get; }
@@ -17,22 +17,22 @@ internal interface IPeerHost
     /// <summary>Whether the cluster has ordered that its members speak nothing else.</summary>
     bool RequiresTls { get; }
 
-    Hello HelloTo(MemberId peer);
+    Handshake BeginHandshake(MemberId peer);
 
     /// <summary>Judges a peer's greeting: the reason to close, or null. It sees to the line that says so.</summary>
-    string? Take(Hello hello);
+    string? HandleHandshake(Handshake handshake);
 
     /// <summary>Reports a connection attempt that ended without a handshake.</summary>
     /// <param name="peer">The member that was dialed.</param>
     /// <param name="isReachable">Whether the TCP connection was accepted, whatever happened afterwards.</param>
-    void DialFailed(MemberId peer, bool isReachable);
+    void OnDialFailed(MemberId peer, bool isReachable);
 
     /// <summary>The connection dialed to a peer is open.</summary>
-    void LinkUp(MemberId peer);
+    void OnLinkUp(MemberId peer);
 
     /// <summary>The connection that a peer dialed is closed.</summary>
-    void LinkDown(MemberId peer);
+    void OnLinkDown(MemberId peer);
 
     /// <summary>Takes a message; waits while the member is behind.</summary>
-    ValueTask TakeAsync(MemberId from, PeerMessage message);
+    ValueTask HandleMessageAsync(MemberId from, PeerMessage message);
 }

@@ -18,149 +18,151 @@ internal sealed partial class PeerConnectionHandler(
     TimeProvider time
 ) : ConnectionHandler
 {
-    private static readonly TimeSpan GreetingTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan HandshakeTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(10); // Many times the interval at which members tell their status.
 
     private readonly Lock _lock = new();
-    private readonly Dictionary<MemberId, ConnectionContext> _newest = [];
-    private readonly LineLimit _strangers = new(time);
-    private IReadOnlyCollection<MemberId>? _members; // Who may be connected; null for all.
+    private readonly Dictionary<MemberId, ConnectionContext> _connections = [];
+    private readonly LogThrottle _rejectionLogThrottle = new(time);
+    private IReadOnlyCollection<MemberId>? _allowedMembers; // Who may be connected; null for all.
 
     public override async Task OnConnectedAsync(ConnectionContext connection)
     {
-        if (await GreetAsync(connection) is not { } peer)
+        if (await AcceptHandshakeAsync(connection) is not { } peer)
         {
             return;
         }
 
-        Replace(peer, connection)
+        ReplaceConnection(peer, connection)
             ?.Abort(new ConnectionAbortedException("The peer has connected anew, or was removed."));
         try
         {
             await ReceiveAsync(peer, connection);
         }
-        catch (Exception failure) when (IsEnd(failure))
+        catch (Exception failure) when (IsDisconnect(failure))
         {
-            LogEnded(peer.Value, failure.Message);
+            LogConnectionClosed(peer.Value, failure.Message);
         }
 
-        if (Forget(peer, connection))
+        if (RemoveConnection(peer, connection))
         {
-            host.LinkDown(peer);
+            host.OnLinkDown(peer);
         }
     }
 
     /// <summary>
     /// Ends the connections of those who do not belong to the cluster any more, or speak no TLS where that is needed.
     /// </summary>
-    public void CloseAllBut(IReadOnlyCollection<MemberId> members, bool isSecure)
+    public void CloseAllExcept(IReadOnlyCollection<MemberId> members, bool requiresTls)
     {
-        List<ConnectionContext> others;
+        List<ConnectionContext> toClose;
         lock (_lock)
         {
-            _members = members;
-            others =
+            _allowedMembers = members;
+            toClose =
             [
-                .. _newest
+                .. _connections
                     .Where(connection =>
                         !members.Contains(connection.Key)
-                        || (isSecure && connection.Value.Features.Get<ITlsConnectionFeature>() is null)
+                        || (requiresTls && connection.Value.Features.Get<ITlsConnectionFeature>() is null)
                     )
                     .Select(connection => connection.Value),
             ];
         }
 
-        others.ForEach(connection =>
+        toClose.ForEach(connection =>
             connection.Abort(new ConnectionAbortedException("The peer is no member any more, or speaks no TLS."))
         );
     }
 
-    private static bool IsEnd(Exception failure) =>
+    private static bool IsDisconnect(Exception failure) =>
         failure is IOException or ConnectionResetException or ConnectionAbortedException or OperationCanceledException;
 
     /// <summary>
     /// Makes a connection the newest of its peer; gives the one that is to end, as a rule the one before.
     /// </summary>
-    private ConnectionContext? Replace(MemberId peer, ConnectionContext connection)
+    private ConnectionContext? ReplaceConnection(MemberId peer, ConnectionContext connection)
     {
         lock (_lock)
         {
-            if (_members?.Contains(peer) == false)
+            if (_allowedMembers?.Contains(peer) == false)
             {
                 return connection; // It was removed since it has greeted.
             }
 
-            _newest.Remove(peer, out var before);
-            _newest[peer] = connection;
-            return before;
+            _connections.Remove(peer, out var previous);
+            _connections[peer] = connection;
+            return previous;
         }
     }
 
     /// <summary>A connection has ended. Gives whether it was the newest of its peer.</summary>
-    private bool Forget(MemberId peer, ConnectionContext connection)
+    private bool RemoveConnection(MemberId peer, ConnectionContext connection)
     {
         lock (_lock)
         {
-            return _newest.TryGetValue(peer, out var newest) && newest == connection && _newest.Remove(peer);
+            return _connections.TryGetValue(peer, out var current)
+                && current == connection
+                && _connections.Remove(peer);
         }
     }
 
     /// <summary>Exchanges greetings; null when the connection is of no use, which the other side was told.</summary>
-    private async Task<MemberId?> GreetAsync(ConnectionContext connection)
+    private async Task<MemberId?> AcceptHandshakeAsync(ConnectionContext connection)
     {
-        using var timeout = new CancellationTokenSource(GreetingTimeout, time);
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(connection.ConnectionClosed, timeout.Token);
+        using var timeout = new CancellationTokenSource(HandshakeTimeout, time);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(connection.ConnectionClosed, timeout.Token);
         try
         {
-            var first = await PeerLink.ReadFirstAsync(connection.Transport.Input, limit.Token);
-            if (first.State == FrameRead.Incomplete)
+            var firstFrame = await PeerLink.ReadFirstFrameAsync(connection.Transport.Input, linked.Token);
+            if (firstFrame.State == FrameReadStatus.Incomplete)
             {
-                LogNotGreeted("It ended before its greeting was whole.");
+                LogHandshakeFailed("It ended before its greeting was whole.");
                 return null;
             }
 
             var isAuthenticated = connection.Features.Get<ITlsConnectionFeature>() is not null;
-            var (hello, refusal) =
+            var (handshake, rejection) =
                 host.RequiresTls && !isAuthenticated
                     ? (
                         null,
                         "The members of this cluster speak TLS only: set tls:authority, tls:certificate and tls:key."
                     )
-                    : HelloCodec.Read(first.Payload);
-            var answer = new ByteWriter();
-            if (hello is null)
+                    : HandshakeCodec.Read(firstFrame.Payload);
+            var response = new ByteWriter();
+            if (handshake is null)
             {
-                RefusedStranger(connection, refusal!);
-                HelloCodec.WriteRefusal(answer, refusal!);
+                ReportRejectedConnection(connection, rejection!);
+                HandshakeCodec.WriteRejection(response, rejection!);
             }
             else
             {
-                refusal = host.Take(hello with { IsAuthenticated = isAuthenticated });
-                HelloCodec.Write(answer, host.HelloTo(hello.From)); // Refused or not: members meet before their cluster is formed.
+                rejection = host.HandleHandshake(handshake with { IsAuthenticated = isAuthenticated });
+                HandshakeCodec.Write(response, host.BeginHandshake(handshake.From)); // Refused or not: members meet before their cluster is formed.
             }
 
-            await connection.Transport.Output.WriteAsync(answer.WrittenMemory, limit.Token);
-            return refusal is null ? hello!.From : null;
+            await connection.Transport.Output.WriteAsync(response.WrittenMemory, linked.Token);
+            return rejection is null ? handshake!.From : null;
         }
-        catch (Exception failure) when (IsEnd(failure))
+        catch (Exception failure) when (IsDisconnect(failure))
         {
-            LogNotGreeted(timeout.IsCancellationRequested ? "It did not greet in time." : failure.Message);
+            LogHandshakeFailed(timeout.IsCancellationRequested ? "It did not greet in time." : failure.Message);
             return null;
         }
     }
 
     /// <summary>Whatever dials here again and again fills no log.</summary>
-    private void RefusedStranger(ConnectionContext connection, string reason)
+    private void ReportRejectedConnection(ConnectionContext connection, string reason)
     {
         lock (_lock)
         {
-            if (!_strangers.IsDue(reason))
+            if (!_rejectionLogThrottle.ShouldLog(reason))
             {
                 return;
             }
         }
 
-        LogRefused(connection.RemoteEndPoint?.ToString(), reason);
+        LogConnectionRejected(connection.RemoteEndPoint?.ToString(), reason);
     }
 
     private async Task ReceiveAsync(MemberId peer, ConnectionContext connection)
@@ -177,21 +179,21 @@ internal sealed partial class PeerConnectionHandler(
             var read = await input.ReadAsync(idle.Token);
             idle.CancelAfter(Timeout.InfiniteTimeSpan); // While the member is behind, it is not the peer that is silent.
             var received = read.Buffer;
-            var state = FrameRead.Incomplete;
-            while ((state = FrameCodec.TryRead(ref received, out var payload)) == FrameRead.Frame)
+            var state = FrameReadStatus.Incomplete;
+            while ((state = FrameCodec.TryRead(ref received, out var payload)) == FrameReadStatus.Complete)
             {
                 if (MessageCodec.TryRead(payload) is not { } message)
                 {
-                    state = FrameRead.Malformed;
+                    state = FrameReadStatus.Malformed;
                     break;
                 }
 
-                await host.TakeAsync(peer, message);
+                await host.HandleMessageAsync(peer, message);
             }
 
-            if (state == FrameRead.Malformed)
+            if (state == FrameReadStatus.Malformed)
             {
-                LogEnded(peer.Value, "It sent bytes that are no frame of the peer protocol.");
+                LogConnectionClosed(peer.Value, "It sent bytes that are no frame of the peer protocol.");
                 return;
             }
 
@@ -208,19 +210,19 @@ internal sealed partial class PeerConnectionHandler(
         Level = LogLevel.Warning,
         Message = "Refused a peer connection from {Remote}: {Reason}"
     )]
-    private partial void LogRefused(string? remote, string reason);
+    private partial void LogConnectionRejected(string? remote, string reason);
 
     [LoggerMessage(
         EventId = 4,
         Level = LogLevel.Information,
         Message = "The connection of member {Peer} ended: {Reason}"
     )]
-    private partial void LogEnded(int peer, string reason);
+    private partial void LogConnectionClosed(int peer, string reason);
 
     [LoggerMessage(
         EventId = 5,
         Level = LogLevel.Debug,
         Message = "A peer connection ended before it was of use: {Reason}"
     )]
-    private partial void LogNotGreeted(string reason);
+    private partial void LogHandshakeFailed(string reason);
 }

@@ -17,101 +17,101 @@ namespace Ordo.Server.Runtime;
 internal sealed partial class PeerLink : IAsyncDisposable
 {
     private static readonly TimeSpan DialTimeout = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(20);
-    private static readonly TimeSpan LongestPause = TimeSpan.FromMilliseconds(500);
-    private static readonly TimeSpan WarnAfter = TimeSpan.FromSeconds(5); // A peer out of reach is worth a line then: a restart takes less.
+    private static readonly TimeSpan InitialRetryDelay = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan MaxRetryDelay = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan UnreachableWarningDelay = TimeSpan.FromSeconds(5); // A peer out of reach is worth a line then: a restart takes less.
 
     private readonly MemberId _peer;
     private readonly IPeerHost _host;
     private readonly ILogger _log;
     private readonly TimeProvider _time;
     private readonly CancellationTokenSource _stop = new();
-    private readonly Task _running;
+    private readonly Task _runTask;
     private volatile FrameSender? _sender;
-    private int _place;
-    private bool _inClear; // For the next connection only: the peer may speak TLS by the one after it.
-    private string? _lastProblem;
-    private long _awaitedSince;
-    private bool _warned;
+    private int _endpointIndex;
+    private bool _tryPlaintextNext; // For the next connection only: the peer may speak TLS by the one after it.
+    private string? _lastError;
+    private long _disconnectedAt;
+    private bool _hasWarned;
 
-    public PeerLink(MemberId peer, IReadOnlyList<DnsEndPoint> places, IPeerHost host, ILogger log, TimeProvider time)
+    public PeerLink(MemberId peer, IReadOnlyList<DnsEndPoint> endpoints, IPeerHost host, ILogger log, TimeProvider time)
     {
         _peer = peer;
-        Places = places;
+        Endpoints = endpoints;
         _host = host;
         _log = log;
         _time = time;
-        _awaitedSince = time.GetTimestamp();
-        _running = Task.Run(RunAsync);
+        _disconnectedAt = time.GetTimestamp();
+        _runTask = Task.Run(RunAsync);
     }
 
     /// <summary>Where the peer is looked for, one after the other.</summary>
-    public IReadOnlyList<DnsEndPoint> Places { get; }
+    public IReadOnlyList<DnsEndPoint> Endpoints { get; }
 
     /// <summary>Whether the newest connection speaks no TLS.</summary>
-    public bool IsInClear { get; private set; }
+    public bool IsPlaintext { get; private set; }
 
-    private DnsEndPoint Address => Places[_place % Places.Count];
+    private DnsEndPoint CurrentEndpoint => Endpoints[_endpointIndex % Endpoints.Count];
 
-    public void Add(PeerMessage message) => _sender?.Add(message);
+    public void Enqueue(PeerMessage message) => _sender?.Add(message);
 
     public void Flush() => _sender?.Flush();
 
     public async ValueTask DisposeAsync()
     {
         await _stop.CancelAsync();
-        await _running;
+        await _runTask;
         _stop.Dispose();
     }
 
     private async Task RunAsync()
     {
-        var pause = FirstPause;
+        var retryDelay = InitialRetryDelay;
         while (!_stop.IsCancellationRequested)
         {
             var isReachable = false;
             try
             {
-                using var socket = NewSocket();
-                using var limit = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token);
-                limit.CancelAfter(DialTimeout);
-                await ConnectAsync(socket, Address, limit.Token);
+                using var socket = CreateSocket();
+                using var timeout = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token);
+                timeout.CancelAfter(DialTimeout);
+                await ConnectAsync(socket, CurrentEndpoint, timeout.Token);
                 isReachable = true;
-                if (await HandshakeAsync(socket, limit.Token) is { } stream)
+                if (await OpenStreamAsync(socket, timeout.Token) is { } stream)
                 {
-                    pause = FirstPause;
+                    retryDelay = InitialRetryDelay;
                     await using (stream)
                     {
                         await ServeAsync(stream);
                     }
 
-                    _place--; // It is looked for there first.
+                    _endpointIndex--; // It is looked for there first.
                 }
             }
             catch (Exception failure) when (failure is SocketException or IOException or OperationCanceledException)
             {
-                Note(Describe(failure));
+                ReportConnectionError(DescribeError(failure));
                 if (!_stop.IsCancellationRequested)
                 {
-                    _host.DialFailed(_peer, isReachable);
+                    _host.OnDialFailed(_peer, isReachable);
                 }
             }
 
-            if (_inClear)
+            if (_tryPlaintextNext)
             {
                 continue; // The peer has no certificate, so the next attempt, without TLS, starts at once.
             }
 
-            _place++;
-            await Task.Delay(pause, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            pause = pause * 2 > LongestPause ? LongestPause : pause * 2;
+            _endpointIndex++;
+            await Task.Delay(retryDelay, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            retryDelay = retryDelay * 2 > MaxRetryDelay ? MaxRetryDelay : retryDelay * 2;
         }
     }
 
     /// <summary>
     /// A socket that notices within seconds that nothing reaches the peer; TCP alone waits longer and longer.
     /// </summary>
-    private static Socket NewSocket()
+    private static Socket CreateSocket()
     {
         var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         if (OperatingSystem.IsLinux())
@@ -143,79 +143,79 @@ internal sealed partial class PeerLink : IAsyncDisposable
     }
 
     /// <summary>Exchanges handshakes. Returns null if either side rejects the connection.</summary>
-    private async Task<Stream?> HandshakeAsync(Socket socket, CancellationToken cancellation)
+    private async Task<Stream?> OpenStreamAsync(Socket socket, CancellationToken cancellation)
     {
-        var inClear = _inClear && !_host.RequiresTls;
-        _inClear = false;
+        var usePlaintext = _tryPlaintextNext && !_host.RequiresTls;
+        _tryPlaintextNext = false;
         Stream stream = new NetworkStream(socket);
         try
         {
             stream =
-                inClear || _host.Certificates is not { } certificates
+                usePlaintext || _host.Certificates is not { } certificates
                     ? stream
-                    : await PeerTls.DialAsync(stream, Address.Host, certificates, cancellation);
+                    : await PeerTls.AuthenticateAsClientAsync(stream, CurrentEndpoint.Host, certificates, cancellation);
         }
         catch (AuthenticationException)
         {
-            _inClear = !_host.RequiresTls;
-            Note("it speaks no TLS.");
-            _host.DialFailed(_peer, isReachable: true);
+            _tryPlaintextNext = !_host.RequiresTls;
+            ReportConnectionError("it speaks no TLS.");
+            _host.OnDialFailed(_peer, isReachable: true);
             return null;
         }
 
-        IsInClear = stream is NetworkStream;
-        var isGreeted = false;
+        IsPlaintext = stream is NetworkStream;
+        var isAccepted = false;
         try
         {
-            isGreeted = await GreetAsync(stream, cancellation);
-            return isGreeted ? stream : null;
+            isAccepted = await HandshakeAsync(stream, cancellation);
+            return isAccepted ? stream : null;
         }
         finally
         {
-            if (!isGreeted)
+            if (!isAccepted)
             {
                 await stream.DisposeAsync();
             }
         }
     }
 
-    private async Task<bool> GreetAsync(Stream stream, CancellationToken stop)
+    private async Task<bool> HandshakeAsync(Stream stream, CancellationToken stop)
     {
-        var (hello, problem) = await GreetAsync(stream, _host.HelloTo(_peer), stop);
-        problem ??= hello!.From.Value == _peer.Value ? null : $"member {hello.From} answers there.";
-        if (problem is not null)
+        var (handshake, error) = await ExchangeHandshakesAsync(stream, _host.BeginHandshake(_peer), stop);
+        error ??= handshake!.From.Value == _peer.Value ? null : $"member {handshake.From} answers there.";
+        if (error is not null)
         {
-            Note(problem);
-            _host.DialFailed(_peer, isReachable: true);
+            ReportConnectionError(error);
+            _host.OnDialFailed(_peer, isReachable: true);
             return false;
         }
 
-        hello = hello! with { IsAuthenticated = stream is SslStream, IsResponse = true };
-        return _host.Take(hello) is null && hello.From == _peer; // Why not is told there; a later life of the member gets its own connection.
+        handshake = handshake! with { IsAuthenticated = stream is SslStream, IsResponse = true };
+        return _host.HandleHandshake(handshake) is null && handshake.From == _peer; // Why not is told there; a later life of the member gets its own connection.
     }
 
     /// <summary>Asks who is there, without taking part in anything.</summary>
     /// <returns>The handshake or the reason why there is none, and whether the TCP connection was accepted.</returns>
     /// <param name="certificates">Null to ask in clear.</param>
-    public static async Task<(Hello? Hello, string? Problem, bool IsReachable)> AskAsync(
+    public static async Task<(Handshake? Handshake, string? Error, bool IsReachable)> ProbeAsync(
         DnsEndPoint address,
-        Hello hello,
+        Handshake handshake,
         MemberCertificates? certificates
     )
     {
         var isReachable = false;
         try
         {
-            using var socket = NewSocket();
-            using var limit = new CancellationTokenSource(DialTimeout);
-            await ConnectAsync(socket, address, limit.Token);
+            using var socket = CreateSocket();
+            using var timeout = new CancellationTokenSource(DialTimeout);
+            await ConnectAsync(socket, address, timeout.Token);
             isReachable = true;
-            await using Stream bare = new NetworkStream(socket);
+            await using Stream plainStream = new NetworkStream(socket);
             await using var stream = certificates is null
-                ? bare
-                : await PeerTls.DialAsync(bare, address.Host, certificates, limit.Token);
-            var (answer, problem) = await GreetAsync(stream, hello, limit.Token);
-            return (answer, problem, isReachable);
+                ? plainStream
+                : await PeerTls.AuthenticateAsClientAsync(plainStream, address.Host, certificates, timeout.Token);
+            var (response, error) = await ExchangeHandshakesAsync(stream, handshake, timeout.Token);
+            return (response, error, isReachable);
         }
         catch (AuthenticationException)
         {
@@ -223,81 +223,81 @@ internal sealed partial class PeerLink : IAsyncDisposable
         }
         catch (Exception failure) when (failure is SocketException or IOException or OperationCanceledException)
         {
-            var problem = failure is OperationCanceledException ? "nobody answers there." : Describe(failure);
-            return (null, problem, isReachable);
+            var error = failure is OperationCanceledException ? "nobody answers there." : DescribeError(failure);
+            return (null, error, isReachable);
         }
     }
 
     /// <summary>Sends a handshake, and returns the response or the reason why there is none.</summary>
-    private static async Task<(Hello? Hello, string? Problem)> GreetAsync(
+    private static async Task<(Handshake? Handshake, string? Error)> ExchangeHandshakesAsync(
         Stream stream,
-        Hello hello,
+        Handshake handshake,
         CancellationToken stop
     )
     {
-        var greeting = new ByteWriter();
-        HelloCodec.Write(greeting, hello);
-        await stream.WriteAsync(greeting.WrittenMemory, stop);
+        var writer = new ByteWriter();
+        HandshakeCodec.Write(writer, handshake);
+        await stream.WriteAsync(writer.WrittenMemory, stop);
 
         var pipe = PipeReader.Create(stream, new StreamPipeReaderOptions(leaveOpen: true));
-        var (state, first) = await ReadFirstAsync(pipe, stop);
+        var (state, payload) = await ReadFirstFrameAsync(pipe, stop);
         await pipe.CompleteAsync();
-        return state == FrameRead.Incomplete
+        return state == FrameReadStatus.Incomplete
             ? (null, "it closed the connection instead of greeting.")
-            : HelloCodec.Read(first);
+            : HandshakeCodec.Read(payload);
     }
 
-    private void Reached()
+    private void ReportConnected()
     {
-        if (_warned)
+        if (_hasWarned)
         {
-            LogBack(_peer.Value, Address.Host, Address.Port);
+            LogReconnected(_peer.Value, CurrentEndpoint.Host, CurrentEndpoint.Port);
         }
         else
         {
-            LogConnected(_peer.Value, Address.Host, Address.Port);
+            LogConnected(_peer.Value, CurrentEndpoint.Host, CurrentEndpoint.Port);
         }
 
-        _lastProblem = null;
-        _warned = false;
+        _lastError = null;
+        _hasWarned = false;
     }
 
     private async Task ServeAsync(Stream stream)
     {
-        using var ended = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token);
-        var sender = new FrameSender(stream, _host.Metrics, ended);
-        Reached();
+        using var connectionClosed = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token);
+        var sender = new FrameSender(stream, _host.Metrics, connectionClosed);
+        ReportConnected();
         _sender = sender;
-        _host.LinkUp(_peer);
-        await WatchAsync(stream, ended);
+        _host.OnLinkUp(_peer);
+        await WaitForCloseAsync(stream, connectionClosed);
         _sender = null;
         await sender.CloseAsync();
-        _awaitedSince = _time.GetTimestamp();
-        Note(Describe(sender.Failure ?? new OperationCanceledException()));
+        _disconnectedAt = _time.GetTimestamp();
+        ReportConnectionError(DescribeError(sender.SendError ?? new OperationCanceledException()));
     }
 
     /// <summary>
     /// The peer never sends here after its greeting: whatever can be read means that the connection ends.
     /// </summary>
-    private static async Task WatchAsync(Stream stream, CancellationTokenSource ended)
+    private static async Task WaitForCloseAsync(Stream stream, CancellationTokenSource connectionClosed)
     {
-        var nothing = new byte[1];
+        var buffer = new byte[1];
         try
         {
-            await stream.ReadExactlyAsync(nothing, ended.Token);
+            await stream.ReadExactlyAsync(buffer, connectionClosed.Token);
         }
         catch (Exception failure) when (failure is IOException or OperationCanceledException)
         {
             // Either way the connection is over.
         }
 
-        await ended.CancelAsync();
+        await connectionClosed.CancelAsync();
     }
 
     /// <summary>
     /// Reads the first frame. Incomplete: the other side closed before; malformed: the payload is empty.
     /// </summary>
-    internal static async Task<(FrameRead State, byte[] Payload)> ReadFirstAsync(
+    internal static async Task<(FrameReadStatus State, byte[] Payload)> ReadFirstFrameAsync(
         PipeReader pipe,
         CancellationToken stop
     )
@@ -307,25 +307,25 @@ internal sealed partial class PeerLink : IAsyncDisposable
             var read = await pipe.ReadAsync(stop);
             var received = read.Buffer;
             var state = FrameCodec.TryRead(ref received, out var payload);
-            if (state == FrameRead.Incomplete && received.Length > HelloCodec.MaxBytes)
+            if (state == FrameReadStatus.Incomplete && received.Length > HandshakeCodec.MaxBytes)
             {
-                state = FrameRead.Malformed;
+                state = FrameReadStatus.Malformed;
             }
 
-            if (state != FrameRead.Incomplete || read.IsCompleted)
+            if (state != FrameReadStatus.Incomplete || read.IsCompleted)
             {
                 pipe.AdvanceTo(received.Start);
-                return (state, state == FrameRead.Frame ? payload : []);
+                return (state, state == FrameReadStatus.Complete ? payload : []);
             }
 
             pipe.AdvanceTo(received.Start, received.End);
         }
     }
 
-    private static string Describe(Exception failure) =>
+    private static string DescribeError(Exception failure) =>
         failure switch
         {
-            IOException { InnerException: SocketException inner } => Describe(inner),
+            IOException { InnerException: SocketException inner } => DescribeError(inner),
             SocketException { SocketErrorCode: SocketError.ConnectionRefused } => "nobody listens there yet.",
             SocketException socket => $"{socket.SocketErrorCode}.",
             OperationCanceledException => "the connection ended.",
@@ -336,30 +336,30 @@ internal sealed partial class PeerLink : IAsyncDisposable
     /// Tells once of a peer that is out of reach for a while; while the cluster is being formed that is nothing
     /// unusual.
     /// </summary>
-    private void Note(string problem)
+    private void ReportConnectionError(string error)
     {
         if (_stop.IsCancellationRequested)
         {
             return;
         }
 
-        if (!_host.IsFormed)
+        if (!_host.IsBootstrapped)
         {
-            _awaitedSince = _time.GetTimestamp();
+            _disconnectedAt = _time.GetTimestamp();
         }
 
-        var awaited = _time.GetElapsedTime(_awaitedSince);
-        if (!_warned && awaited >= WarnAfter)
+        var downtime = _time.GetElapsedTime(_disconnectedAt);
+        if (!_hasWarned && downtime >= UnreachableWarningDelay)
         {
-            _warned = true;
-            LogOutOfReach(_peer.Value, Address.Host, Address.Port, (int)awaited.TotalSeconds, problem);
+            _hasWarned = true;
+            LogUnreachable(_peer.Value, CurrentEndpoint.Host, CurrentEndpoint.Port, (int)downtime.TotalSeconds, error);
         }
-        else if (problem != _lastProblem)
+        else if (error != _lastError)
         {
-            LogNotConnected(_peer.Value, Address.Host, Address.Port, problem);
+            LogNotConnected(_peer.Value, CurrentEndpoint.Host, CurrentEndpoint.Port, error);
         }
 
-        _lastProblem = problem;
+        _lastError = error;
     }
 
     [LoggerMessage(EventId = 1, Level = LogLevel.Debug, Message = "Connected to member {Peer} at {Host}:{Port}.")]
@@ -368,21 +368,21 @@ internal sealed partial class PeerLink : IAsyncDisposable
     [LoggerMessage(
         EventId = 2,
         Level = LogLevel.Debug,
-        Message = "Not connected to member {Peer} at {Host}:{Port}: {Problem}"
+        Message = "Not connected to member {Peer} at {Host}:{Port}: {Error}"
     )]
-    private partial void LogNotConnected(int peer, string host, int port, string problem);
+    private partial void LogNotConnected(int peer, string host, int port, string error);
 
     [LoggerMessage(
         EventId = 6,
         Level = LogLevel.Warning,
-        Message = "Member {Peer} at {Host}:{Port} is out of reach for {Seconds} s: {Problem} It is dialed until it answers."
+        Message = "Member {Peer} at {Host}:{Port} is out of reach for {Seconds} s: {Error} It is dialed until it answers."
     )]
-    private partial void LogOutOfReach(int peer, string host, int port, int seconds, string problem);
+    private partial void LogUnreachable(int peer, string host, int port, int seconds, string error);
 
     [LoggerMessage(
         EventId = 7,
         Level = LogLevel.Information,
         Message = "Member {Peer} at {Host}:{Port} is reached again."
     )]
-    private partial void LogBack(int peer, string host, int port);
+    private partial void LogReconnected(int peer, string host, int port);
 }

@@ -19,65 +19,65 @@ internal sealed class PeerLinks(
     Func<MemberId, IReadOnlyList<DnsEndPoint>, PeerLink> dial
 ) : IAsyncDisposable
 {
-    private readonly List<Task> _closing = [];
-    private readonly Dictionary<int, Hello> _told = [];
+    private readonly List<Task> _closeTasks = [];
+    private readonly Dictionary<int, Handshake> _lastHandshakes = [];
     private FrozenDictionary<MemberId, PeerLink> _links = FrozenDictionary<MemberId, PeerLink>.Empty;
 
     public int Count => _links.Count;
 
     /// <summary>How a member greeted last; null when it has not.</summary>
-    public Hello? GreetingOf(int member)
+    public Handshake? GetLastHandshake(int member)
     {
-        lock (_told)
+        lock (_lastHandshakes)
         {
-            return _told.GetValueOrDefault(member);
+            return _lastHandshakes.GetValueOrDefault(member);
         }
     }
 
     /// <summary>A member has greeted. Gives whether it is somewhere else than before.</summary>
-    public bool Told(Hello hello)
+    public bool RecordHandshake(Handshake handshake)
     {
-        lock (_told)
+        lock (_lastHandshakes)
         {
-            var before = _told.GetValueOrDefault(hello.From.Value);
-            _told[hello.From.Value] = hello;
-            return before?.Peers != hello.Peers;
+            var previous = _lastHandshakes.GetValueOrDefault(handshake.From.Value);
+            _lastHandshakes[handshake.From.Value] = handshake;
+            return previous?.PeerAddress != handshake.PeerAddress;
         }
     }
 
     /// <summary>
     /// Connects to those who belong to the cluster now. One call at a time; the others may come meanwhile.
     /// </summary>
-    public void Follow(Roster? roster)
+    public void ApplyConfiguration(ClusterConfiguration? configuration)
     {
         var links = new Dictionary<MemberId, PeerLink>();
         foreach (
-            var (member, peers) in roster is null
+            var (member, peerAddress) in configuration is null
                 ? configured.Select(member => (new MemberId(member.Id), ""))
-                : PeersOf(roster)
+                : GetPeers(configuration)
         )
         {
-            var places = PlacesOf(member.Value, peers);
-            if (member.Value != self.Value && places.Count > 0)
+            var endpoints = GetEndpoints(member.Value, peerAddress);
+            if (member.Value != self.Value && endpoints.Count > 0)
             {
                 links[member] =
                     _links.TryGetValue(member, out var link)
-                    && link.Places.SequenceEqual(places)
-                    && !(roster is { IsSecure: true } && link.IsInClear)
+                    && link.Endpoints.SequenceEqual(endpoints)
+                    && !(configuration is { IsSecure: true } && link.IsPlaintext)
                         ? link
-                        : dial(member, places);
+                        : dial(member, endpoints);
             }
         }
 
-        _closing.AddRange(_links.Values.Except(links.Values).Select(link => link.DisposeAsync().AsTask()));
+        _closeTasks.AddRange(_links.Values.Except(links.Values).Select(link => link.DisposeAsync().AsTask()));
         Volatile.Write(ref _links, links.ToFrozenDictionary());
     }
 
     /// <summary>This member greets as somebody else from now on: its connections of before end.</summary>
-    public void DialAnew()
+    public void ReconnectAll()
     {
-        var links = _links.ToFrozenDictionary(link => link.Key, link => dial(link.Key, link.Value.Places));
-        _closing.AddRange(_links.Values.Select(link => link.DisposeAsync().AsTask()));
+        var links = _links.ToFrozenDictionary(link => link.Key, link => dial(link.Key, link.Value.Endpoints));
+        _closeTasks.AddRange(_links.Values.Select(link => link.DisposeAsync().AsTask()));
         Volatile.Write(ref _links, links);
     }
 
@@ -89,7 +89,7 @@ internal sealed class PeerLinks(
         {
             if (links.TryGetValue(to, out var link))
             {
-                link.Add(message);
+                link.Enqueue(message);
             }
         }
 
@@ -106,26 +106,28 @@ internal sealed class PeerLinks(
             await link.DisposeAsync();
         }
 
-        await Task.WhenAll(_closing);
+        await Task.WhenAll(_closeTasks);
     }
 
     /// <summary>Learners need nothing of each other.</summary>
-    private IEnumerable<(MemberId Member, string Peers)> PeersOf(Roster roster)
+    private IEnumerable<(MemberId Member, string PeerAddress)> GetPeers(ClusterConfiguration configuration)
     {
-        var isLearner = roster[self.Value] is { IsToVote: false };
-        return roster.Seats.Where(seat => !isLearner || seat.IsToVote).Select(seat => (seat.Id, seat.Peers));
+        var isLearner = configuration[self.Value] is { ShouldBeVoter: false };
+        return configuration
+            .Members.Where(entry => !isLearner || entry.ShouldBeVoter)
+            .Select(entry => (entry.Id, entry.PeerAddress));
     }
 
-    private List<DnsEndPoint> PlacesOf(int member, string peers)
+    private List<DnsEndPoint> GetEndpoints(int member, string peerAddress)
     {
-        lock (_told)
+        lock (_lastHandshakes)
         {
             return
             [
                 .. new[]
                 {
-                    MemberAddress.TryParse(_told.GetValueOrDefault(member)?.Peers ?? ""),
-                    MemberAddress.TryParse(peers),
+                    MemberAddress.TryParse(_lastHandshakes.GetValueOrDefault(member)?.PeerAddress ?? ""),
+                    MemberAddress.TryParse(peerAddress),
                     configured.FirstOrDefault(other => other.Id == member)?.PeerEndPoint,
                 }
                     .OfType<DnsEndPoint>()
@@ -138,20 +140,20 @@ internal sealed class PeerLinks(
 /// <summary>A host and a port, as one text: an IPv6 address stands in brackets.</summary>
 internal static class MemberAddress
 {
-    public static string Of(DnsEndPoint place) =>
-        place.Host.Contains(':', StringComparison.Ordinal)
-            ? $"[{place.Host}]:{place.Port}"
-            : $"{place.Host}:{place.Port}";
+    public static string Format(DnsEndPoint endpoint) =>
+        endpoint.Host.Contains(':', StringComparison.Ordinal)
+            ? $"[{endpoint.Host}]:{endpoint.Port}"
+            : $"{endpoint.Host}:{endpoint.Port}";
 
     /// <summary>Null when it is no host with a port.</summary>
     public static DnsEndPoint? TryParse(string text)
     {
-        var end = text.LastIndexOf(':');
+        var colon = text.LastIndexOf(':');
         return
-            end > 0
-            && int.TryParse(text.AsSpan(end + 1), out var port)
+            colon > 0
+            && int.TryParse(text.AsSpan(colon + 1), out var port)
             && port is > 0 and <= IPEndPoint.MaxPort
-            && text[..end].Trim('[', ']') is { Length: > 0 } host
+            && text[..colon].Trim('[', ']') is { Length: > 0 } host
             ? new DnsEndPoint(host, port)
             : null;
     }

@@ -6,41 +6,45 @@ using System.Security.Cryptography.X509Certificates;
 namespace Ordo.Server.Runtime;
 
 /// <summary>What a member shows of itself, and whose certificates it believes.</summary>
-/// <param name="Authority">
+/// <param name="CaCertificates">
 /// The roots of the cluster's own authority; empty when members do not speak TLS to each other.
 /// </param>
-internal sealed record MemberCertificates(SslStreamCertificateContext Own, X509Certificate2Collection Authority)
+internal sealed record MemberCertificates(
+    SslStreamCertificateContext OwnCertificate,
+    X509Certificate2Collection CaCertificates
+)
 {
-    private const string ServerUse = "1.3.6.1.5.5.7.3.1"; // RFC 5280, §4.2.1.12.
+    private const string ServerAuthOid = "1.3.6.1.5.5.7.3.1"; // RFC 5280, §4.2.1.12.
 
     /// <summary>When its own certificate is valid no more.</summary>
-    public DateTimeOffset Expires => new(Own.TargetCertificate.NotAfter);
+    public DateTimeOffset ExpiresAt => new(OwnCertificate.TargetCertificate.NotAfter);
 
     /// <summary>What the accepting side of a connection asks for.</summary>
-    /// <param name="fromMember">
+    /// <param name="requireMember">
     /// Whether the other side must be a member; else it may show a certificate of the authority, or none.
     /// </param>
-    public SslServerAuthenticationOptions ForServer(bool fromMember) =>
+    public SslServerAuthenticationOptions CreateServerOptions(bool requireMember) =>
         new()
         {
-            ServerCertificateContext = Own,
-            ClientCertificateRequired = Authority.Count > 0,
-            CertificateChainPolicy = Authority.Count > 0 ? Policy() : null,
+            ServerCertificateContext = OwnCertificate,
+            ClientCertificateRequired = CaCertificates.Count > 0,
+            CertificateChainPolicy = CaCertificates.Count > 0 ? CreateChainPolicy() : null,
             RemoteCertificateValidationCallback = (_, certificate, _, errors) =>
                 certificate is null
-                    ? !fromMember
-                    : errors == SslPolicyErrors.None && (!fromMember || MayServe((X509Certificate2)certificate)),
+                    ? !requireMember
+                    : errors == SslPolicyErrors.None
+                        && (!requireMember || HasServerAuthUsage((X509Certificate2)certificate)),
         };
 
     /// <summary>
     /// Whether it is a server's: those of users are for clients only, and must not let them pose as members.
     /// </summary>
-    private static bool MayServe(X509Certificate2 certificate) =>
+    private static bool HasServerAuthUsage(X509Certificate2 certificate) =>
         certificate
             .Extensions.OfType<X509EnhancedKeyUsageExtension>()
-            .Any(uses => uses.EnhancedKeyUsages.Cast<Oid>().Any(use => use.Value == ServerUse));
+            .Any(extension => extension.EnhancedKeyUsages.Cast<Oid>().Any(usage => usage.Value == ServerAuthOid));
 
-    internal X509ChainPolicy Policy()
+    internal X509ChainPolicy CreateChainPolicy()
     {
         var policy = new X509ChainPolicy
         {
@@ -48,7 +52,7 @@ internal sealed record MemberCertificates(SslStreamCertificateContext Own, X509C
             RevocationMode = X509RevocationMode.NoCheck,
             DisableCertificateDownloads = true,
         };
-        policy.CustomTrustStore.AddRange(Authority);
+        policy.CustomTrustStore.AddRange(CaCertificates);
         return policy;
     }
 }
@@ -59,36 +63,36 @@ internal static class PeerTls
     /// <summary>Proves who is there, both ways.</summary>
     /// <exception cref="IOException">The other side shows a certificate that is of no use, and why.</exception>
     /// <exception cref="AuthenticationException">The other side speaks no TLS.</exception>
-    public static async Task<SslStream> DialAsync(
+    public static async Task<SslStream> AuthenticateAsClientAsync(
         Stream stream,
         string host,
         MemberCertificates certificates,
         CancellationToken stop
     )
     {
-        string? wrong = null;
-        var secure = new SslStream(stream);
+        string? validationError = null;
+        var sslStream = new SslStream(stream);
         try
         {
-            await secure.AuthenticateAsClientAsync(
+            await sslStream.AuthenticateAsClientAsync(
                 new SslClientAuthenticationOptions
                 {
                     TargetHost = host,
-                    ClientCertificateContext = certificates.Own,
-                    CertificateChainPolicy = certificates.Policy(),
+                    ClientCertificateContext = certificates.OwnCertificate,
+                    CertificateChainPolicy = certificates.CreateChainPolicy(),
                     RemoteCertificateValidationCallback = (_, _, chain, errors) =>
-                        (wrong = Judge(host, chain, errors)) is null,
+                        (validationError = ValidateCertificate(host, chain, errors)) is null,
                 },
                 stop
             );
-            return secure;
+            return sslStream;
         }
         catch (Exception failure)
         {
-            await secure.DisposeAsync();
-            if (wrong is not null)
+            await sslStream.DisposeAsync();
+            if (validationError is not null)
             {
-                throw new IOException(wrong, failure);
+                throw new IOException(validationError, failure);
             }
 
             throw;
@@ -96,7 +100,7 @@ internal static class PeerTls
     }
 
     /// <summary>Why a certificate is of no use, in one sentence; null when nothing is wrong with it.</summary>
-    private static string? Judge(string host, X509Chain? chain, SslPolicyErrors errors) =>
+    private static string? ValidateCertificate(string host, X509Chain? chain, SslPolicyErrors errors) =>
         errors == SslPolicyErrors.None ? null
         : errors.HasFlag(SslPolicyErrors.RemoteCertificateNotAvailable) ? "it shows no certificate."
         : chain?.ChainStatus.Any(status => status.Status.HasFlag(X509ChainStatusFlags.NotTimeValid)) == true

@@ -10,16 +10,16 @@ public sealed class AccessTable : IStateFeature
 {
     private const int MaxUsers = 1000;
 
-    private readonly ContentHash _content;
+    private readonly ContentHash _contentHash;
     private readonly SessionTable _sessions;
-    private readonly Revocations _revocations;
+    private readonly RevocationTable _revocations;
     private readonly Dictionary<Principal, AccessUser> _byPrincipal = [];
 
-    internal AccessTable(ContentHash content, SessionTable sessions)
+    internal AccessTable(ContentHash contentHash, SessionTable sessions)
     {
-        _content = content;
+        _contentHash = contentHash;
         _sessions = sessions;
-        _revocations = new Revocations(content);
+        _revocations = new RevocationTable(contentHash);
     }
 
     /// <summary>The users, sorted by name. Each change creates a new list, so other threads may keep one.</summary>
@@ -27,8 +27,8 @@ public sealed class AccessTable : IStateFeature
 
     /// <summary>Returns whether a principal has a permission on a name now.</summary>
     /// <param name="name">A sequence or topic. If it is empty, the permission is needed on all names.</param>
-    public bool Allows(Principal principal, Right right, string name) =>
-        TryResolve(principal, out var user) && (user is null || user.May(right, name));
+    public bool IsAllowed(Principal principal, Permission permission, string name) =>
+        TryResolveUser(principal, out var user) && (user is null || user.HasPermission(permission, name));
 
     /// <inheritdoc cref="OrdoState.RevokeCertificates"/>
     internal void RevokeCertificates(string? name, long timeMs)
@@ -45,7 +45,7 @@ public sealed class AccessTable : IStateFeature
 
     /// <summary>Finds the user that a principal stands for. Returns false if its credential is not valid now.</summary>
     /// <param name="user">Null for the system, and for every client of a cluster without users.</param>
-    internal bool TryResolve(Principal principal, out AccessUser? user)
+    internal bool TryResolveUser(Principal principal, out AccessUser? user)
     {
         user = null;
         return principal.Kind switch
@@ -56,83 +56,88 @@ public sealed class AccessTable : IStateFeature
         };
     }
 
-    CommandResult IStateFeature.Execute(in CommandView command, Moment now)
+    CommandResult IStateFeature.Execute(in EncodedCommand command, CommandContext context)
     {
-        var fields = command.Fields;
+        var fields = command.FieldReader;
         var request = SetAccessCommand.Read(command.Kind, ref fields);
-        if (request.OnlyFirst && Users.Count > 0)
+        if (request.OnlyIfNoUsers && Users.Count > 0)
         {
-            return CommandResult.Of(CommandStatus.Ok) with { Existed = true };
+            return CommandResult.FromStatus(CommandStatus.Ok) with { AlreadyExisted = true };
         }
 
         var existing = Users.FirstOrDefault(user => user.Name == request.Name);
         var isRevocation = request.Rules.Count == 0;
         if (isRevocation && existing is null)
         {
-            return CommandResult.Of(CommandStatus.NotFound);
+            return CommandResult.FromStatus(CommandStatus.NotFound);
         }
 
         var users = Users.Where(user => user != existing).ToList();
         if (!isRevocation)
         {
-            users.Add(Grant(request, existing, now.Position));
+            users.Add(ApplyGrant(request, existing, context.Position));
         }
 
         if (users.Count > MaxUsers)
         {
-            return CommandResult.Of(CommandStatus.AccessFull);
+            return CommandResult.FromStatus(CommandStatus.UserLimitExceeded);
         }
 
         if (!users.Exists(user => user.IsAdmin))
         {
-            return CommandResult.Of(CommandStatus.NoAdmin);
+            return CommandResult.FromStatus(CommandStatus.NoAdminRemaining);
         }
 
         if (isRevocation)
         {
-            _sessions.EndAllOf(existing!.Id);
-            _revocations.Add(existing.Name, command.Head.ClockMs.GetValueOrDefault());
+            _sessions.CloseAllOwnedBy(existing!.Id);
+            _revocations.Add(existing.Name, command.Header.WallClockMs.GetValueOrDefault());
         }
 
-        Put(users);
-        return CommandResult.Of(CommandStatus.Ok) with { Existed = existing is not null };
+        ReplaceUsers(users);
+        return CommandResult.FromStatus(CommandStatus.Ok) with { AlreadyExisted = existing is not null };
     }
 
-    void IStateFeature.Sweep(long timeMs) { }
+    void IStateFeature.RemoveExpired(long timeMs) { }
 
-    bool IStateFeature.TryFindAnswer(Command command, ulong digest, long timeMs, out CommandResult result)
+    bool IStateFeature.TryFindStoredResult(Command command, ulong digest, long timeMs, out CommandResult result)
     {
         result = default;
         return false;
     }
 
-    void IStateFeature.Capture(ICollection<IImagePart> parts)
+    void IStateFeature.Capture(ICollection<ISnapshotSection> sections)
     {
-        parts.Add(new Image(Users));
-        parts.Add(_revocations.Capture());
+        sections.Add(new SnapshotSection(Users));
+        sections.Add(_revocations.Capture());
     }
 
-    bool? IStateFeature.TryLoad(RecordKind kind, ref ByteReader fields, ReadOnlySpan<byte> record, Moment now) =>
+    bool? IStateFeature.TryLoad(
+        RecordKind kind,
+        ref ByteReader fields,
+        ReadOnlySpan<byte> record,
+        CommandContext context
+    ) =>
         kind switch
         {
-            RecordKind.Access => TryLoadUser(ref fields),
+            RecordKind.User => TryLoadUser(ref fields),
             RecordKind.Revocation => _revocations.TryLoad(ref fields),
             _ => null,
         };
 
     /// <summary>Returns the user that a grant creates or updates. A new token gets a new ID.</summary>
-    private AccessUser Grant(SetAccessCommand request, AccessUser? existing, ulong position)
+    private AccessUser ApplyGrant(SetAccessCommand request, AccessUser? existing, ulong position)
     {
         var user = existing
             ?? request.User with
             {
                 Id = position,
                 TokenId = position,
-                CertificatesAfterMs = _revocations.LastTimeMsOf(request.Name),
+                CertificateCutoffMs = _revocations.GetLastRevokedAtMs(request.Name),
             };
-        if (!request.Digest.IsEmpty && !request.Digest.Span.SequenceEqual(user.Digest.Span))
+        if (!request.TokenHash.IsEmpty && !request.TokenHash.Span.SequenceEqual(user.TokenHash.Span))
         {
-            user = user with { Digest = request.Digest, TokenId = position };
+            user = user with { TokenHash = request.TokenHash, TokenId = position };
         }
 
         return user with
@@ -146,57 +151,57 @@ public sealed class AccessTable : IStateFeature
     {
         var user = AccessUser.Read(ref fields) with
         {
-            Id = fields.Var(),
-            TokenId = fields.Var(),
-            CertificatesAfterMs = (long)fields.Var(),
+            Id = fields.ReadVarUInt64(),
+            TokenId = fields.ReadVarUInt64(),
+            CertificateCutoffMs = (long)fields.ReadVarUInt64(),
         };
-        if (fields.Failed || (Users.Count > 0 && string.CompareOrdinal(Users[^1].Name, user.Name) >= 0))
+        if (fields.HasFailed || (Users.Count > 0 && string.CompareOrdinal(Users[^1].Name, user.Name) >= 0))
         {
             return false;
         }
 
-        Put([.. Users, user]);
+        ReplaceUsers([.. Users, user]);
         return true;
     }
 
-    private void Put(IEnumerable<AccessUser> users)
+    private void ReplaceUsers(IEnumerable<AccessUser> users)
     {
         foreach (var user in Users)
         {
-            _content.Remove(new Row(user));
+            _contentHash.Remove(new UserRow(user));
         }
 
         Users = [.. users.OrderBy(user => user.Name, StringComparer.Ordinal)];
         _byPrincipal.Clear();
         foreach (var user in Users)
         {
-            _content.Add(new Row(user));
+            _contentHash.Add(new UserRow(user));
             _byPrincipal[user.TokenPrincipal] = user;
             _byPrincipal[user.CertificatePrincipal] = user;
         }
     }
 
-    private readonly record struct Row(AccessUser User) : IRecord
+    private readonly record struct UserRow(AccessUser User) : IStateRecord
     {
         public void WriteTo(ByteWriter writer)
         {
-            writer.Byte((byte)RecordKind.Access);
+            writer.WriteByte((byte)RecordKind.User);
             User.WriteTo(writer);
-            writer.Var(User.Id);
-            writer.Var(User.TokenId);
-            writer.Var((ulong)User.CertificatesAfterMs);
+            writer.WriteVarUInt64(User.Id);
+            writer.WriteVarUInt64(User.TokenId);
+            writer.WriteVarUInt64((ulong)User.CertificateCutoffMs);
         }
     }
 
-    private sealed class Image(IReadOnlyList<AccessUser> users) : IImagePart
+    private sealed class SnapshotSection(IReadOnlyList<AccessUser> users) : ISnapshotSection
     {
-        public RecordKind Kind => RecordKind.Access;
+        public RecordKind Kind => RecordKind.User;
 
-        public void WriteTo(ImageWriter writer)
+        public void WriteTo(StateSnapshotWriter writer)
         {
             foreach (var user in users)
             {
-                writer.Record(new Row(user));
+                writer.WriteRecord(new UserRow(user));
             }
         }
     }

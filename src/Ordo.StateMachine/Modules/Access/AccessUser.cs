@@ -6,7 +6,7 @@ using Ordo.Primitives;
 namespace Ordo.StateMachine;
 
 /// <summary>What somebody may do; each right includes those before it.</summary>
-public enum Right : byte
+public enum Permission : byte
 {
     /// <summary>What everybody may who is known: see the members, open a session.</summary>
     None = 0,
@@ -15,22 +15,22 @@ public enum Right : byte
     Read = 1,
 
     /// <summary>Take ids and publish messages.</summary>
-    Take = 2,
+    Write = 2,
 
     /// <summary>Create, change and remove; on everything, also change the members and the rights of others.</summary>
     Admin = 3,
 }
 
 /// <summary>A right on all sequences and topics whose names begin so; with an empty prefix on everything.</summary>
-public readonly record struct AccessRule(Right Right, string Prefix);
+public readonly record struct AccessRule(Permission Permission, string Prefix);
 
 /// <summary>Somebody who may do something.</summary>
-/// <param name="Digest">
+/// <param name="TokenHash">
 /// The SHA-256 hash of the token that proves it; empty for who shows a certificate with this name only.
 /// </param>
-public sealed record AccessUser(string Name, ReadOnlyMemory<byte> Digest, IReadOnlyList<AccessRule> Rules)
+public sealed record AccessUser(string Name, ReadOnlyMemory<byte> TokenHash, IReadOnlyList<AccessRule> Rules)
 {
-    public const int DigestBytes = 32;
+    public const int TokenHashBytes = 32;
 
     /// <summary>The share of each quota that a user gets by default, unless the user is a cluster admin.</summary>
     public const int DefaultQuotaPercent = 25;
@@ -50,14 +50,14 @@ public sealed record AccessUser(string Name, ReadOnlyMemory<byte> Digest, IReadO
     /// When an earlier user with this name was revoked, in Unix milliseconds, or 0. Only certificates whose validity
     /// begins after this time identify this user.
     /// </summary>
-    public long CertificatesAfterMs { get; init; }
+    public long CertificateCutoffMs { get; init; }
 
     public Principal TokenPrincipal => new(PrincipalKind.Token, TokenId);
 
     public Principal CertificatePrincipal => new(PrincipalKind.Certificate, Id);
 
     /// <summary>Whether the user has the admin permission on all names, and so administers the cluster.</summary>
-    public bool IsAdmin => May(Right.Admin, "");
+    public bool IsAdmin => HasPermission(Permission.Admin, "");
 
     /// <summary>The share of each quota that the user may use, with the default applied.</summary>
     public int EffectiveQuotaPercent
@@ -70,64 +70,64 @@ public sealed record AccessUser(string Name, ReadOnlyMemory<byte> Digest, IReadO
     }
 
     /// <summary>Returns whether the user has a permission on a name. An empty name stands for all names.</summary>
-    public bool May(Right right, ReadOnlySpan<char> name)
+    public bool HasPermission(Permission permission, ReadOnlySpan<char> name)
     {
         for (var i = 0; i < Rules.Count; i++)
         {
-            if (Rules[i].Right >= right && name.StartsWith(Rules[i].Prefix, StringComparison.Ordinal))
+            if (Rules[i].Permission >= permission && name.StartsWith(Rules[i].Prefix, StringComparison.Ordinal))
             {
                 return true;
             }
         }
 
-        return right == Right.None;
+        return permission == Permission.None;
     }
 
     /// <summary>One line that says what is wrong, or null.</summary>
-    internal string? Check() =>
-        SequenceName.Check(Name, of: "user")
+    internal string? Validate() =>
+        SequenceName.Validate(Name, subject: "user")
         ?? (
-            Digest.Length is 0 or DigestBytes
+            TokenHash.Length is 0 or TokenHashBytes
                 ? null
-                : $"The hash of a token has {DigestBytes} bytes, not {Digest.Length}."
+                : $"The hash of a token has {TokenHashBytes} bytes, not {TokenHash.Length}."
         )
         ?? (Rules.Count <= MaxRules ? null : $"A user has at most {MaxRules} rights, not {Rules.Count}.")
         ?? (QuotaPercent is >= 0 and <= 100 ? null : $"A user's quota must be 1 to 100 percent, not {QuotaPercent}.")
         ?? Rules
             .Select(rule =>
-                rule.Right is Right.None or > Right.Admin ? "A right is read, take or admin."
+                rule.Permission is Permission.None or > Permission.Admin ? "A right is read, take or admin."
                 : rule.Prefix.Length == 0 ? null
-                : SequenceName.Check(rule.Prefix, of: "prefix")
+                : SequenceName.Validate(rule.Prefix, subject: "prefix")
             )
-            .FirstOrDefault(wrong => wrong is not null);
+            .FirstOrDefault(error => error is not null);
 
     internal void WriteTo(ByteWriter writer)
     {
-        writer.Text(Name);
-        writer.Blob(Digest.Span);
-        writer.Var((ulong)Rules.Count);
+        writer.WriteString(Name);
+        writer.WriteLengthPrefixedBytes(TokenHash.Span);
+        writer.WriteVarUInt64((ulong)Rules.Count);
         foreach (var rule in Rules)
         {
-            writer.Byte((byte)rule.Right);
-            writer.Text(rule.Prefix);
+            writer.WriteByte((byte)rule.Permission);
+            writer.WriteString(rule.Prefix);
         }
 
-        writer.Byte((byte)QuotaPercent);
+        writer.WriteByte((byte)QuotaPercent);
     }
 
     internal static AccessUser Read(scoped ref ByteReader reader)
     {
-        var (name, digest) = (reader.Text(), reader.Blob().ToArray());
-        var rules = new AccessRule[reader.Count(MaxRules)];
-        for (var place = 0; place < rules.Length && !reader.Failed; place++)
+        var (name, tokenHash) = (reader.ReadString(), reader.ReadLengthPrefixedBytes().ToArray());
+        var rules = new AccessRule[reader.ReadBoundedInt32(MaxRules)];
+        for (var index = 0; index < rules.Length && !reader.HasFailed; index++)
         {
-            rules[place] = new AccessRule((Right)reader.Byte(), reader.Text());
+            rules[index] = new AccessRule((Permission)reader.ReadByte(), reader.ReadString());
         }
 
-        var user = new AccessUser(name, digest, rules) { QuotaPercent = reader.Byte() };
-        if (!reader.Failed && user.Check() is not null)
+        var user = new AccessUser(name, tokenHash, rules) { QuotaPercent = reader.ReadByte() };
+        if (!reader.HasFailed && user.Validate() is not null)
         {
-            reader.Fail();
+            reader.MarkFailed();
         }
 
         return user;
@@ -137,41 +137,41 @@ public sealed record AccessUser(string Name, ReadOnlyMemory<byte> Digest, IReadO
 /// <summary>
 /// Gives a user rights instead of those it had; none removes it. Somebody must stay who may do everything.
 /// </summary>
-/// <param name="Digest">Of a new token; empty keeps the one there is.</param>
-/// <param name="OnlyFirst">
+/// <param name="TokenHash">Of a new token; empty keeps the one there is.</param>
+/// <param name="OnlyIfNoUsers">
 /// Whether it does nothing once there is a user: each member of a new cluster asks for the first admin.
 /// </param>
 public sealed record SetAccessCommand(
     string Name,
-    ReadOnlyMemory<byte> Digest,
+    ReadOnlyMemory<byte> TokenHash,
     IReadOnlyList<AccessRule> Rules,
-    bool OnlyFirst = false
+    bool OnlyIfNoUsers = false
 ) : Command
 {
     /// <summary>The user's share of each quota, from 1 to 100, or 0 to keep the current one.</summary>
     public int QuotaPercent { get; init; }
 
-    internal AccessUser User => new(Name, Digest, Rules) { QuotaPercent = QuotaPercent };
+    internal AccessUser User => new(Name, TokenHash, Rules) { QuotaPercent = QuotaPercent };
 
     internal override CommandKind Kind => CommandKind.SetAccess;
 
-    public override string? Check() => User.Check();
+    public override string? Validate() => User.Validate();
 
     internal override void WriteFields(ByteWriter writer)
     {
         User.WriteTo(writer);
-        writer.Bool(OnlyFirst);
+        writer.WriteBool(OnlyIfNoUsers);
     }
 
     internal static SetAccessCommand Read(CommandKind kind, scoped ref ByteReader reader)
     {
         if (kind != CommandKind.SetAccess)
         {
-            reader.Fail();
+            reader.MarkFailed();
         }
 
         var user = AccessUser.Read(ref reader);
-        return new SetAccessCommand(user.Name, user.Digest, user.Rules, reader.Bool())
+        return new SetAccessCommand(user.Name, user.TokenHash, user.Rules, reader.ReadBool())
         {
             QuotaPercent = user.QuotaPercent,
         };

@@ -34,14 +34,14 @@ public readonly record struct Principal(PrincipalKind Kind, ulong Id = 0)
     public bool IsUser => Kind >= PrincipalKind.Token;
 
     internal static Principal Read(PrincipalKind kind, ref ByteReader reader) =>
-        new(kind, kind >= PrincipalKind.Token ? reader.Var() : 0);
+        new(kind, kind >= PrincipalKind.Token ? reader.ReadVarUInt64() : 0);
 
     /// <summary>Writes the ID, if this kind has one. The kind is part of the command's flags.</summary>
     internal void WriteId(ByteWriter writer)
     {
         if (IsUser)
         {
-            writer.Var(Id);
+            writer.WriteVarUInt64(Id);
         }
     }
 }

@@ -13,17 +13,17 @@ namespace Ordo.StateMachine;
 /// </remarks>
 public sealed class QuotaTable : IStateFeature
 {
-    private readonly ContentHash _content;
+    private readonly ContentHash _contentHash;
     private readonly StateLimits _limits;
-    private readonly Usage[] _total = new Usage[Enum.GetValues<Resource>().Length];
-    private readonly Dictionary<(ulong Owner, Resource Resource), Usage> _byOwner = [];
+    private readonly QuotaUsage[] _totalUsage = new QuotaUsage[Enum.GetValues<QuotaResource>().Length];
+    private readonly Dictionary<(ulong OwnerId, QuotaResource Resource), QuotaUsage> _usageByOwner = [];
     private Quotas _current = Quotas.Default;
 
-    internal QuotaTable(ContentHash content, StateLimits limits)
+    internal QuotaTable(ContentHash contentHash, StateLimits limits)
     {
-        _content = content;
+        _contentHash = contentHash;
         _limits = limits;
-        _content.Add(_current);
+        _contentHash.Add(_current);
     }
 
     public Quotas Current => _current;
@@ -31,15 +31,15 @@ public sealed class QuotaTable : IStateFeature
     /// <summary>The estimated memory that the whole state uses.</summary>
     public long TotalBytes { get; private set; }
 
-    /// <summary>The largest <see cref="FractionUsed"/> among all resources.</summary>
+    /// <summary>The largest <see cref="GetFractionUsed"/> among all resources.</summary>
     public double MaxFractionUsed
     {
         get
         {
             double max = 0;
-            for (var resource = 0; resource < _total.Length; resource++)
+            for (var resource = 0; resource < _totalUsage.Length; resource++)
             {
-                max = Math.Max(max, FractionUsed((Resource)resource));
+                max = Math.Max(max, GetFractionUsed((QuotaResource)resource));
             }
 
             return max;
@@ -47,146 +47,167 @@ public sealed class QuotaTable : IStateFeature
     }
 
     /// <summary>Returns what the whole cluster uses.</summary>
-    public Usage UsageOf(Resource resource) => _total[(int)resource];
+    public QuotaUsage GetUsage(QuotaResource resource) => _totalUsage[(int)resource];
 
     /// <summary>Returns what the records of one user use.</summary>
-    public Usage UsageOf(Resource resource, AccessUser user) => _byOwner.GetValueOrDefault((user.Id, resource));
+    public QuotaUsage GetUsage(QuotaResource resource, AccessUser user) =>
+        _usageByOwner.GetValueOrDefault((user.Id, resource));
 
     /// <summary>Returns what the whole cluster may use.</summary>
-    public Usage LimitOf(Resource resource) =>
+    public QuotaUsage GetLimit(QuotaResource resource) =>
         resource switch
         {
-            Resource.Sequences => TableLimit(_limits.MaxSequences, percent: 16),
-            Resource.Keys => TableLimit(_limits.MaxKeys, percent: 36),
-            Resource.Registers => TableLimit(_limits.MaxNumbers, percent: 24),
-            Resource.Sessions => TableLimit(_limits.MaxSessions, percent: 3),
-            Resource.Responses => TableLimit(_limits.MaxAnswers, percent: 14),
-            Resource.Topics => TableLimit(_limits.MaxTopics, percent: 6),
-            Resource.Consumers => TableLimit(_limits.MaxTopics, percent: 1),
-            Resource.Messages => new Usage(0, _current.TopicBytes),
+            QuotaResource.Sequences => GetTableLimit(_limits.MaxSequences, percent: 16),
+            QuotaResource.Keys => GetTableLimit(_limits.MaxIdempotencyKeys, percent: 36),
+            QuotaResource.Registers => GetTableLimit(_limits.MaxRegisterNumbers, percent: 24),
+            QuotaResource.Sessions => GetTableLimit(_limits.MaxSessions, percent: 3),
+            QuotaResource.Responses => GetTableLimit(_limits.MaxStoredResponses, percent: 14),
+            QuotaResource.Topics => GetTableLimit(_limits.MaxTopics, percent: 6),
+            QuotaResource.Consumers => GetTableLimit(_limits.MaxTopics, percent: 1),
+            QuotaResource.Messages => new QuotaUsage(0, _current.TopicBytes),
             _ => throw new UnreachableException(),
         };
 
     /// <summary>Returns what one user may use.</summary>
-    public Usage LimitOf(Resource resource, AccessUser user)
+    public QuotaUsage GetLimit(QuotaResource resource, AccessUser user)
     {
-        var limit = LimitOf(resource);
+        var limit = GetLimit(resource);
         var percent = user.EffectiveQuotaPercent;
-        return new Usage(limit.Count * percent / 100, limit.Bytes * percent / 100);
+        return new QuotaUsage(limit.Count * percent / 100, limit.Bytes * percent / 100);
     }
 
     /// <summary>Returns how much of the cluster's count or byte limit is used, whichever is more. Full is 1.</summary>
-    public double FractionUsed(Resource resource)
+    public double GetFractionUsed(QuotaResource resource)
     {
-        var used = UsageOf(resource);
-        var limit = LimitOf(resource);
+        var used = GetUsage(resource);
+        var limit = GetLimit(resource);
         return Math.Max((double)used.Count / Math.Max(limit.Count, 1), (double)used.Bytes / Math.Max(limit.Bytes, 1));
     }
 
     /// <summary>Returns the result that rejects a command, or null if the command may use this much more.</summary>
     /// <param name="user">The user who sent the command, or null if it has none.</param>
     /// <param name="extraPercent">By how many percent the command may exceed the byte quotas.</param>
-    internal CommandResult? Check(Resource resource, AccessUser? user, Usage more, int extraPercent = 0)
+    internal CommandResult? CheckQuota(
+        QuotaResource resource,
+        AccessUser? user,
+        QuotaUsage additional,
+        int extraPercent = 0
+    )
     {
-        if (CheckUser(resource, user, more, extraPercent) is { } full)
+        if (CheckUserQuota(resource, user, additional, extraPercent) is { } rejection)
         {
-            return full;
+            return rejection;
         }
 
-        return Fits(UsageOf(resource), more, LimitOf(resource), extraPercent)
+        return IsWithinLimit(GetUsage(resource), additional, GetLimit(resource), extraPercent)
             ? null
-            : CommandResult.Of(StatusWhenFull(resource));
+            : CommandResult.FromStatus(GetQuotaExceededStatus(resource));
     }
 
-    /// <summary>Works like <see cref="Check"/>, but checks only the user's share.</summary>
-    internal CommandResult? CheckUser(Resource resource, AccessUser? user, Usage more, int extraPercent = 0)
+    /// <summary>Works like <see cref="CheckQuota"/>, but checks only the user's share.</summary>
+    internal CommandResult? CheckUserQuota(
+        QuotaResource resource,
+        AccessUser? user,
+        QuotaUsage additional,
+        int extraPercent = 0
+    )
     {
-        var fits =
+        var isWithinQuota =
             user is not { EffectiveQuotaPercent: < 100 }
-            || Fits(UsageOf(resource, user), more, LimitOf(resource, user), extraPercent);
-        return fits ? null : CommandResult.Of(StatusWhenFull(resource)) with { IsUserQuota = true };
+            || IsWithinLimit(GetUsage(resource, user), additional, GetLimit(resource, user), extraPercent);
+        return isWithinQuota
+            ? null
+            : CommandResult.FromStatus(GetQuotaExceededStatus(resource)) with
+            {
+                IsUserQuotaExceeded = true,
+            };
     }
 
     /// <summary>Accounts for a record that was added.</summary>
     /// <param name="owner">The <see cref="AccessUser.Id"/> of its owner, or 0 if it has none.</param>
-    internal void Charge(Resource resource, ulong owner, Usage usage)
+    internal void Charge(QuotaResource resource, ulong owner, QuotaUsage usage)
     {
-        _total[(int)resource] = _total[(int)resource].Plus(usage);
+        _totalUsage[(int)resource] = _totalUsage[(int)resource].Plus(usage);
         TotalBytes += usage.Bytes;
         if (owner == 0)
         {
             return;
         }
 
-        var owned = _byOwner.GetValueOrDefault((owner, resource)).Plus(usage);
+        var owned = _usageByOwner.GetValueOrDefault((owner, resource)).Plus(usage);
         if (owned == default)
         {
-            _byOwner.Remove((owner, resource));
+            _usageByOwner.Remove((owner, resource));
         }
         else
         {
-            _byOwner[(owner, resource)] = owned;
+            _usageByOwner[(owner, resource)] = owned;
         }
     }
 
     /// <summary>Accounts for a record that was removed.</summary>
-    internal void Refund(Resource resource, ulong owner, Usage usage) =>
-        Charge(resource, owner, default(Usage).Minus(usage));
+    internal void Refund(QuotaResource resource, ulong owner, QuotaUsage usage) =>
+        Charge(resource, owner, default(QuotaUsage).Minus(usage));
 
-    CommandResult IStateFeature.Execute(in CommandView command, Moment now)
+    CommandResult IStateFeature.Execute(in EncodedCommand command, CommandContext context)
     {
-        var fields = command.Fields;
+        var fields = command.FieldReader;
         var set = SetQuotasCommand.Read(ref fields);
-        _content.Replace(ref _current, set.OnlyLower ? Quotas.Min(_current, set.Quotas) : set.Quotas);
-        return CommandResult.Of(CommandStatus.Ok);
+        _contentHash.Replace(ref _current, set.OnlyIfLower ? Quotas.Min(_current, set.Quotas) : set.Quotas);
+        return CommandResult.FromStatus(CommandStatus.Ok);
     }
 
-    void IStateFeature.Sweep(long timeMs) { }
+    void IStateFeature.RemoveExpired(long timeMs) { }
 
-    bool IStateFeature.TryFindAnswer(Command command, ulong digest, long timeMs, out CommandResult result)
+    bool IStateFeature.TryFindStoredResult(Command command, ulong digest, long timeMs, out CommandResult result)
     {
         result = default;
         return false;
     }
 
-    void IStateFeature.Capture(ICollection<IImagePart> parts) => parts.Add(new Image(_current));
+    void IStateFeature.Capture(ICollection<ISnapshotSection> sections) => sections.Add(new SnapshotSection(_current));
 
-    bool? IStateFeature.TryLoad(RecordKind kind, ref ByteReader fields, ReadOnlySpan<byte> record, Moment now)
+    bool? IStateFeature.TryLoad(
+        RecordKind kind,
+        ref ByteReader fields,
+        ReadOnlySpan<byte> record,
+        CommandContext context
+    )
     {
         if (kind != RecordKind.Quotas)
         {
             return null;
         }
 
-        _content.Replace(ref _current, Quotas.Read(ref fields));
-        return !fields.Failed;
+        _contentHash.Replace(ref _current, Quotas.Read(ref fields));
+        return !fields.HasFailed;
     }
 
     /// <summary>A command that adds no record passes a full count, and one that frees bytes always passes.</summary>
-    private static bool Fits(Usage used, Usage more, Usage limit, int extraPercent) =>
-        (more.Count <= 0 || used.Count + more.Count <= limit.Count)
-        && (more.Bytes <= 0 || used.Bytes + more.Bytes <= limit.Bytes + (limit.Bytes * extraPercent / 100));
+    private static bool IsWithinLimit(QuotaUsage used, QuotaUsage additional, QuotaUsage limit, int extraPercent) =>
+        (additional.Count <= 0 || used.Count + additional.Count <= limit.Count)
+        && (additional.Bytes <= 0 || used.Bytes + additional.Bytes <= limit.Bytes + (limit.Bytes * extraPercent / 100));
 
-    private static CommandStatus StatusWhenFull(Resource resource) =>
+    private static CommandStatus GetQuotaExceededStatus(QuotaResource resource) =>
         resource switch
         {
-            Resource.Sequences => CommandStatus.SequencesFull,
-            Resource.Keys => CommandStatus.KeysFull,
-            Resource.Registers => CommandStatus.RegistersFull,
-            Resource.Sessions => CommandStatus.SessionsFull,
-            Resource.Responses => CommandStatus.AnswersFull,
-            Resource.Topics => CommandStatus.TopicsFull,
-            Resource.Consumers => CommandStatus.ConsumersFull,
-            Resource.Messages => CommandStatus.MessagesFull,
+            QuotaResource.Sequences => CommandStatus.SequenceQuotaExceeded,
+            QuotaResource.Keys => CommandStatus.KeyQuotaExceeded,
+            QuotaResource.Registers => CommandStatus.RegisterQuotaExceeded,
+            QuotaResource.Sessions => CommandStatus.SessionQuotaExceeded,
+            QuotaResource.Responses => CommandStatus.ResponseQuotaExceeded,
+            QuotaResource.Topics => CommandStatus.TopicQuotaExceeded,
+            QuotaResource.Consumers => CommandStatus.ConsumerQuotaExceeded,
+            QuotaResource.Messages => CommandStatus.MessageQuotaExceeded,
             _ => throw new UnreachableException(),
         };
 
-    private Usage TableLimit(int count, int percent) => new(count, _current.TableBytes * percent / 100);
+    private QuotaUsage GetTableLimit(int count, int percent) => new(count, _current.TableBytes * percent / 100);
 
-    private sealed class Image(Quotas quotas) : IImagePart
+    private sealed class SnapshotSection(Quotas quotas) : ISnapshotSection
     {
         public RecordKind Kind => RecordKind.Quotas;
 
-        public void WriteTo(ImageWriter writer) => writer.Record(quotas);
+        public void WriteTo(StateSnapshotWriter writer) => writer.WriteRecord(quotas);
     }
 }

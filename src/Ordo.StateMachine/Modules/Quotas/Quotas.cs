@@ -6,7 +6,7 @@ namespace Ordo.StateMachine;
 /// <summary>How much memory the replicated state may use. Every member holds the whole state in memory.</summary>
 /// <param name="TopicBytes">The bytes that the messages and checkpoints of all topics may use together.</param>
 /// <param name="TableBytes">The bytes that everything else may use: sequences, keys, registers and so on.</param>
-public readonly record struct Quotas(long TopicBytes, long TableBytes) : IRecord
+public readonly record struct Quotas(long TopicBytes, long TableBytes) : IStateRecord
 {
     private const long MiB = 1024 * 1024;
 
@@ -41,10 +41,10 @@ public readonly record struct Quotas(long TopicBytes, long TableBytes) : IRecord
     /// <summary>Reads what <see cref="Write"/> wrote. The reader fails if a quota is out of range.</summary>
     public static Quotas Read(scoped ref ByteReader reader)
     {
-        var quotas = new Quotas((long)reader.Var(), (long)reader.Var());
+        var quotas = new Quotas((long)reader.ReadVarUInt64(), (long)reader.ReadVarUInt64());
         if (!quotas.IsValid)
         {
-            reader.Fail();
+            reader.MarkFailed();
         }
 
         return quotas;
@@ -52,33 +52,34 @@ public readonly record struct Quotas(long TopicBytes, long TableBytes) : IRecord
 
     public void Write(ByteWriter writer)
     {
-        writer.Var((ulong)TopicBytes);
-        writer.Var((ulong)TableBytes);
+        writer.WriteVarUInt64((ulong)TopicBytes);
+        writer.WriteVarUInt64((ulong)TableBytes);
     }
 
     /// <summary>The upper bound of 1 TiB keeps all percentages of a quota far from overflow.</summary>
     internal bool IsValid => TopicBytes is >= 0 and <= MiB * MiB && TableBytes is >= 0 and <= MiB * MiB;
 
-    void IRecord.WriteTo(ByteWriter writer)
+    void IStateRecord.WriteTo(ByteWriter writer)
     {
-        writer.Byte((byte)RecordKind.Quotas);
+        writer.WriteByte((byte)RecordKind.Quotas);
         Write(writer);
     }
 }
 
 /// <summary>Changes the quotas. Existing data stays, even if it exceeds the new quotas.</summary>
-/// <param name="OnlyLower">Whether a quota that is already lower keeps its value.</param>
-public sealed record SetQuotasCommand(Quotas Quotas, bool OnlyLower = false) : Command
+/// <param name="OnlyIfLower">Whether a quota that is already lower keeps its value.</param>
+public sealed record SetQuotasCommand(Quotas Quotas, bool OnlyIfLower = false) : Command
 {
     internal override CommandKind Kind => CommandKind.SetQuotas;
 
-    public override string? Check() => Quotas.IsValid ? null : "A quota must be between 0 bytes and 1 TiB.";
+    public override string? Validate() => Quotas.IsValid ? null : "A quota must be between 0 bytes and 1 TiB.";
 
     internal override void WriteFields(ByteWriter writer)
     {
         Quotas.Write(writer);
-        writer.Bool(OnlyLower);
+        writer.WriteBool(OnlyIfLower);
     }
 
-    internal static SetQuotasCommand Read(scoped ref ByteReader reader) => new(Quotas.Read(ref reader), reader.Bool());
+    internal static SetQuotasCommand Read(scoped ref ByteReader reader) =>
+        new(Quotas.Read(ref reader), reader.ReadBool());
 }

@@ -13,9 +13,10 @@ public sealed class NumberFormat
     public const int MaxLength = 100;
 
     private const int MaxDigits = 18; // The longest id has 19.
-    private const string Allowed = "allowed: {id}, {id:00000}, {yyyy}, {yy}, {MM}, {dd}, {end:yyyy} and {end:yy}";
+    private const string AllowedFieldsText =
+        "allowed: {id}, {id:00000}, {yyyy}, {yy}, {MM}, {dd}, {end:yyyy} and {end:yy}";
 
-    private static readonly Dictionary<string, Field> Fields = new(StringComparer.Ordinal)
+    private static readonly Dictionary<string, Field> FieldsByName = new(StringComparer.Ordinal)
     {
         ["yyyy"] = Field.Year,
         ["yy"] = Field.ShortYear,
@@ -25,12 +26,12 @@ public sealed class NumberFormat
         ["dd"] = Field.Day,
     };
 
-    private readonly PeriodRule _rule;
-    private readonly List<Part> _before = [];
-    private readonly List<Part> _after = [];
-    private int _digits;
+    private readonly PeriodRule _periodRule;
+    private readonly List<Segment> _prefix = [];
+    private readonly List<Segment> _suffix = [];
+    private int _minDigits;
 
-    private NumberFormat(string text, PeriodRule rule) => (Text, _rule) = (text, rule);
+    private NumberFormat(string text, PeriodRule rule) => (Text, _periodRule) = (text, rule);
 
     private enum Field
     {
@@ -49,53 +50,67 @@ public sealed class NumberFormat
     /// <summary>
     /// What is wrong with a format, in one line; null when each number of each period gets a text of its own.
     /// </summary>
-    public static string? Check(string? format, PeriodRule rule) => Read(format, rule).Wrong;
+    public static string? Validate(string? format, PeriodRule rule) => ParseCore(format, rule).Error;
 
     /// <summary>Reads a format that was checked.</summary>
-    public static NumberFormat Of(string format, PeriodRule rule) =>
-        Read(format, rule) is { Format: { } read }
-            ? read
+    public static NumberFormat Parse(string format, PeriodRule rule) =>
+        ParseCore(format, rule) is { Format: { } parsed }
+            ? parsed
             : throw new ArgumentException($"'{format}' is no format.", nameof(format));
 
     /// <summary>How numbers are printed that documents of one date get.</summary>
-    public PrintedForm FormOf(DateOnly date)
+    public NumberTemplate GetTemplate(DateOnly date)
     {
-        var begin = _rule.BeginOf(date);
-        return new PrintedForm(date, Print(_before, date, begin), _digits, Print(_after, date, begin));
+        var periodStart = _periodRule.GetPeriodStart(date);
+        return new NumberTemplate(
+            date,
+            Render(_prefix, date, periodStart),
+            _minDigits,
+            Render(_suffix, date, periodStart)
+        );
     }
 
     /// <summary>Reads a printed number; false when it has another form.</summary>
     /// <param name="date">A date whose documents have such numbers; its period is the number's.</param>
-    public bool TryRead(string text, out DateOnly date, out long id)
+    public bool TryParseNumber(string text, out DateOnly date, out long id)
     {
         (date, id) = (default, 0);
-        var (before, after) = (LengthOf(_before), LengthOf(_after));
-        var digits = text.Length - before - after;
+        var (prefixLength, suffixLength) = (GetLength(_prefix), GetLength(_suffix));
+        var digits = text.Length - prefixLength - suffixLength;
         if (
             digits < 1
-            || !long.TryParse(text.AsSpan(before, digits), NumberStyles.None, CultureInfo.InvariantCulture, out id)
-            || digits != Math.Max(_digits, id.ToString(CultureInfo.InvariantCulture).Length)
+            || !long.TryParse(
+                text.AsSpan(prefixLength, digits),
+                NumberStyles.None,
+                CultureInfo.InvariantCulture,
+                out id
+            )
+            || digits != Math.Max(_minDigits, id.ToString(CultureInfo.InvariantCulture).Length)
         )
         {
             return false;
         }
 
         var values = new int[(int)Field.Id];
-        return TryRead(text.AsSpan(0, before), _before, values)
-            && TryRead(text.AsSpan(text.Length - after), _after, values)
-            && TryDate(values, out date);
+        return TryParseSegments(text.AsSpan(0, prefixLength), _prefix, values)
+            && TryParseSegments(text.AsSpan(text.Length - suffixLength), _suffix, values)
+            && TryGetDate(values, out date);
     }
 
     /// <summary>
     /// Whether a number of this format in one period could look like one of the other format in another period.
     /// </summary>
-    public bool MayLookLike(NumberFormat other)
+    public bool CanCollideWith(NumberFormat other)
     {
-        for (var digits = _digits; digits <= MaxDigits + 1; digits++)
+        for (var digits = _minDigits; digits <= MaxDigits + 1; digits++)
         {
-            var cells = Cells(digits);
-            var others = cells.Count - other.LengthOf(other._before) - other.LengthOf(other._after);
-            if (others >= other._digits && others <= MaxDigits + 1 && MayBeEqual(cells, other.Cells(others)))
+            var cells = GetCharacterCells(digits);
+            var otherDigits = cells.Count - other.GetLength(other._prefix) - other.GetLength(other._suffix);
+            if (
+                otherDigits >= other._minDigits
+                && otherDigits <= MaxDigits + 1
+                && CanCellsCollide(cells, other.GetCharacterCells(otherDigits))
+            )
             {
                 return true;
             }
@@ -106,13 +121,13 @@ public sealed class NumberFormat
 
     public override string ToString() => Text;
 
-    private static (NumberFormat? Format, string? Wrong) Read(string? text, PeriodRule rule)
+    private static (NumberFormat? Format, string? Error) ParseCore(string? text, PeriodRule rule)
     {
         if (
             text is not { Length: > 0 and <= MaxLength }
             || text.Trim() != text
             || text.Any(char.IsControl)
-            || !IsSound(text)
+            || !IsValidUnicode(text)
         )
         {
             return (
@@ -122,11 +137,11 @@ public sealed class NumberFormat
         }
 
         var format = new NumberFormat(text, rule);
-        var wrong = format.Take(text) ?? format.CheckPeriod();
-        return wrong is null ? (format, null) : (null, wrong);
+        var error = format.ParseSegments(text) ?? format.ValidatePeriodFields();
+        return error is null ? (format, null) : (null, error);
     }
 
-    private static bool IsSound(string text)
+    private static bool IsValidUnicode(string text)
     {
         foreach (var rune in text.EnumerateRunes())
         {
@@ -139,15 +154,15 @@ public sealed class NumberFormat
         return true;
     }
 
-    private string? Take(string text)
+    private string? ParseSegments(string text)
     {
-        var parts = _before;
-        for (var at = 0; at < text.Length; )
+        var segments = _prefix;
+        for (var index = 0; index < text.Length; )
         {
-            var next = text.AsSpan(at).IndexOfAny('{', '}') is >= 0 and var found ? at + found : text.Length;
-            if (next > at)
+            var next = text.AsSpan(index).IndexOfAny('{', '}') is >= 0 and var found ? index + found : text.Length;
+            if (next > index)
             {
-                parts.Add(new Part(Field.Literal, text[at..next]));
+                segments.Add(new Segment(Field.Literal, text[index..next]));
             }
 
             var end = next < text.Length && text[next] == '{' ? text.IndexOf('}', next) : -1;
@@ -171,65 +186,76 @@ public sealed class NumberFormat
                 )
             )
             {
-                if (_digits > 0)
+                if (_minDigits > 0)
                 {
                     return "A format has {id} once.";
                 }
 
-                (_digits, parts) = (Math.Max(1, name.Length - 3), _after);
+                (_minDigits, segments) = (Math.Max(1, name.Length - 3), _suffix);
             }
-            else if (Fields.TryGetValue(name, out var field))
+            else if (FieldsByName.TryGetValue(name, out var field))
             {
-                parts.Add(new Part(field, new string('0', name.EndsWith("yyyy", StringComparison.Ordinal) ? 4 : 2)));
+                segments.Add(
+                    new Segment(field, new string('0', name.EndsWith("yyyy", StringComparison.Ordinal) ? 4 : 2))
+                );
             }
             else
             {
-                return $"A format has no field {{{name}}}; {Allowed}.";
+                return $"A format has no field {{{name}}}; {AllowedFieldsText}.";
             }
 
-            at = end + 1;
+            index = end + 1;
         }
 
-        return _digits > 0 ? null : "A format needs {id}, the number itself, such as INV-{yyyy}-{id:00000}.";
+        return _minDigits > 0 ? null : "A format needs {id}, the number itself, such as INV-{yyyy}-{id:00000}.";
     }
 
     /// <summary>Numbers that start again need what tells their periods apart.</summary>
-    private string? CheckPeriod()
+    private string? ValidatePeriodFields()
     {
-        if (_rule.YearBegins != 101 && (Has(Field.Month) || Has(Field.Day)))
+        if (_periodRule.YearStart != 101 && (HasField(Field.Month) || HasField(Field.Day)))
         {
             return "{MM} and {dd} cannot stand beside a year that does not begin on 01-01: together they would be no date.";
         }
 
-        var lacks =
-            _rule.Kind == PeriodKind.None ? null
-            : !(Has(Field.Year) || Has(Field.ShortYear) || Has(Field.EndYear) || Has(Field.ShortEndYear)) ? "{yyyy}"
-            : _rule.Kind >= PeriodKind.Month && !Has(Field.Month) ? "{MM}"
-            : _rule.Kind == PeriodKind.Day && !Has(Field.Day) ? "{dd}"
+        var missingField =
+            _periodRule.Kind == PeriodKind.None ? null
+            : !(
+                HasField(Field.Year)
+                || HasField(Field.ShortYear)
+                || HasField(Field.EndYear)
+                || HasField(Field.ShortEndYear)
+            )
+                ? "{yyyy}"
+            : _periodRule.Kind >= PeriodKind.Month && !HasField(Field.Month) ? "{MM}"
+            : _periodRule.Kind == PeriodKind.Day && !HasField(Field.Day) ? "{dd}"
             : null;
-        return lacks is null
+        return missingField is null
             ? null
-            : $"Numbers that start again each {_rule.KindText} need {lacks} in their format: otherwise two would have the same text.";
+            : $"Numbers that start again each {_periodRule.KindText} need {missingField} in their format: otherwise two would have the same text.";
     }
 
-    private bool Has(Field field) => _before.Concat(_after).Any(part => part.Field == field);
+    private bool HasField(Field field) => _prefix.Concat(_suffix).Any(segment => segment.Field == field);
 
-    private int LengthOf(List<Part> parts) => parts.Sum(static part => part.Text.Length);
+    private int GetLength(List<Segment> segments) => segments.Sum(static segment => segment.Text.Length);
 
-    private string Print(List<Part> parts, DateOnly date, DateOnly begin) =>
+    private string Render(List<Segment> segments, DateOnly date, DateOnly periodStart) =>
         string.Concat(
-            parts.Select(part =>
-                part.Field == Field.Literal
-                    ? part.Text
-                    : ValueOf(part.Field, date, begin).ToString($"D{part.Text.Length}", CultureInfo.InvariantCulture)
+            segments.Select(segment =>
+                segment.Field == Field.Literal
+                    ? segment.Text
+                    : GetFieldValue(segment.Field, date, periodStart)
+                        .ToString($"D{segment.Text.Length}", CultureInfo.InvariantCulture)
             )
         );
 
     /// <summary>The year is that of the period, which may have begun in the year before the date's.</summary>
-    private int ValueOf(Field field, DateOnly date, DateOnly begin)
+    private int GetFieldValue(Field field, DateOnly date, DateOnly periodStart)
     {
         var (year, endYear) =
-            _rule.Kind == PeriodKind.Year ? (begin.Year, begin.AddYears(1).AddDays(-1).Year) : (date.Year, date.Year);
+            _periodRule.Kind == PeriodKind.Year
+                ? (periodStart.Year, periodStart.AddYears(1).AddDays(-1).Year)
+                : (date.Year, date.Year);
         return field switch
         {
             Field.Year => year,
@@ -241,16 +267,21 @@ public sealed class NumberFormat
         };
     }
 
-    private static bool TryRead(ReadOnlySpan<char> text, List<Part> parts, int[] values)
+    private static bool TryParseSegments(ReadOnlySpan<char> text, List<Segment> segments, int[] values)
     {
-        foreach (var part in parts)
+        foreach (var segment in segments)
         {
-            var piece = text[..part.Text.Length];
-            text = text[part.Text.Length..];
+            var slice = text[..segment.Text.Length];
+            text = text[segment.Text.Length..];
             if (
-                part.Field == Field.Literal
-                    ? !piece.SequenceEqual(part.Text)
-                    : !int.TryParse(piece, NumberStyles.None, CultureInfo.InvariantCulture, out values[(int)part.Field])
+                segment.Field == Field.Literal
+                    ? !slice.SequenceEqual(segment.Text)
+                    : !int.TryParse(
+                        slice,
+                        NumberStyles.None,
+                        CultureInfo.InvariantCulture,
+                        out values[(int)segment.Field]
+                    )
             )
             {
                 return false;
@@ -260,50 +291,55 @@ public sealed class NumberFormat
         return true;
     }
 
-    private bool TryDate(int[] values, out DateOnly date)
+    private bool TryGetDate(int[] values, out DateOnly date)
     {
         const int century = 2000;
-        var isLater = _rule.Kind == PeriodKind.Year && _rule.YearBegins != 101 ? 1 : 0; // How far the year of its end is from that of its begin.
+        var endYearOffset = _periodRule.Kind == PeriodKind.Year && _periodRule.YearStart != 101 ? 1 : 0; // How far the year of its end is from that of its begin.
         var year =
-            Has(Field.Year) ? values[(int)Field.Year]
-            : Has(Field.ShortYear) ? century + values[(int)Field.ShortYear]
-            : Has(Field.EndYear) ? values[(int)Field.EndYear] - isLater
-            : Has(Field.ShortEndYear) ? century + ((values[(int)Field.ShortEndYear] + 100 - isLater) % 100)
-            : PeriodRule.FirstDate.Year;
+            HasField(Field.Year) ? values[(int)Field.Year]
+            : HasField(Field.ShortYear) ? century + values[(int)Field.ShortYear]
+            : HasField(Field.EndYear) ? values[(int)Field.EndYear] - endYearOffset
+            : HasField(Field.ShortEndYear) ? century + ((values[(int)Field.ShortEndYear] + 100 - endYearOffset) % 100)
+            : PeriodRule.MinDate.Year;
         var (month, day) =
-            isLater > 0
-                ? (_rule.YearBegins / 100, _rule.YearBegins % 100)
-                : (Has(Field.Month) ? values[(int)Field.Month] : 1, Has(Field.Day) ? values[(int)Field.Day] : 1);
-        return PeriodRule.TryReadDate($"{year:D4}-{month:D2}-{day:D2}", out date)
-            && date.Year >= PeriodRule.FirstDate.Year - 1
-            && date <= PeriodRule.LastDate;
+            endYearOffset > 0
+                ? (_periodRule.YearStart / 100, _periodRule.YearStart % 100)
+                : (
+                    HasField(Field.Month) ? values[(int)Field.Month] : 1,
+                    HasField(Field.Day) ? values[(int)Field.Day] : 1
+                );
+        return PeriodRule.TryParseDate($"{year:D4}-{month:D2}-{day:D2}", out date)
+            && date.Year >= PeriodRule.MinDate.Year - 1
+            && date <= PeriodRule.MaxDate;
     }
 
     /// <summary>
     /// The characters of a text whose id has so many digits: each a literal, or a digit of some field.
     /// </summary>
-    private List<(Field Field, int At)> Cells(int digits)
+    private List<(Field Field, int Value)> GetCharacterCells(int digits)
     {
         var cells = new List<(Field, int)>();
-        foreach (var part in _before.Append(new Part(Field.Id, new string('0', digits))).Concat(_after))
+        foreach (var segment in _prefix.Append(new Segment(Field.Id, new string('0', digits))).Concat(_suffix))
         {
-            cells.AddRange(part.Text.Select((letter, at) => (part.Field, part.Field == Field.Literal ? letter : at)));
+            cells.AddRange(
+                segment.Text.Select((letter, index) => (segment.Field, segment.Field == Field.Literal ? letter : index))
+            );
         }
 
         return cells;
     }
 
     /// <summary>Whether two texts of one length can be equal although they are of different periods.</summary>
-    private bool MayBeEqual(List<(Field Field, int At)> cells, List<(Field Field, int At)> others)
+    private bool CanCellsCollide(List<(Field Field, int Value)> cells, List<(Field Field, int Value)> otherCells)
     {
-        var same = new HashSet<Field>();
-        foreach (var (cell, other) in cells.Zip(others))
+        var alignedFields = new HashSet<Field>();
+        foreach (var (cell, other) in cells.Zip(otherCells))
         {
             var differs = (cell.Field, other.Field) switch
             {
-                (Field.Literal, Field.Literal) => cell.At != other.At,
-                (Field.Literal, _) => !char.IsAsciiDigit((char)cell.At),
-                (_, Field.Literal) => !char.IsAsciiDigit((char)other.At),
+                (Field.Literal, Field.Literal) => cell.Value != other.Value,
+                (Field.Literal, _) => !char.IsAsciiDigit((char)cell.Value),
+                (_, Field.Literal) => !char.IsAsciiDigit((char)other.Value),
                 _ => false,
             };
             if (differs)
@@ -313,18 +349,18 @@ public sealed class NumberFormat
 
             if (cell == other)
             {
-                same.Add(cell.Field);
+                alignedFields.Add(cell.Field);
             }
         }
 
         // Fields that stand in the same place say the same in both, and the periods would be one.
-        var sameYear = same.Overlaps([Field.Year, Field.ShortYear, Field.EndYear, Field.ShortEndYear]);
+        var sameYear = alignedFields.Overlaps([Field.Year, Field.ShortYear, Field.EndYear, Field.ShortEndYear]);
         return !(
             sameYear
-            && (_rule.Kind < PeriodKind.Month || same.Contains(Field.Month))
-            && (_rule.Kind < PeriodKind.Day || same.Contains(Field.Day))
+            && (_periodRule.Kind < PeriodKind.Month || alignedFields.Contains(Field.Month))
+            && (_periodRule.Kind < PeriodKind.Day || alignedFields.Contains(Field.Day))
         );
     }
 
-    private readonly record struct Part(Field Field, string Text);
+    private readonly record struct Segment(Field Field, string Text);
 }

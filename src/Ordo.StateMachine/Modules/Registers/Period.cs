@@ -7,57 +7,60 @@ namespace Ordo.StateMachine;
 /// <summary>One period of a register in memory. Only <see cref="Register"/> changes it.</summary>
 internal sealed class Period(PeriodRow row)
 {
-    private const int SmallestBlock = 64; // Numbers that start again each day have many periods with a few.
+    private const int MinBlockBytes = 64; // Numbers that start again each day have many periods with a few.
 
-    private (NumberFormat Format, PrintedForm Form)? _cached;
+    private (NumberFormat Format, NumberTemplate Template)? _cachedTemplate;
 
     /// <summary>The row; <see cref="ContentHash.Replace"/> changes it in place.</summary>
     public PeriodRow Row = row;
 
     /// <summary>All numbers that were given and are not archived.</summary>
-    public RecordLog Numbers { get; } = new(SmallestBlock);
+    public RecordLog Numbers { get; } = new(MinBlockBytes);
 
     /// <summary>Those that are void, by id.</summary>
-    public List<VoidRow> Voids { get; } = [];
+    public List<VoidedNumberRow> VoidedNumbers { get; } = [];
 
     /// <summary>What the hashes of its numbers begin with, so that a number counts for this period only.</summary>
-    public ulong Seed { get; } = Hash64.Of(BitConverter.GetBytes(row.Begin.DayNumber), KeyTable.SeedOf(row.Name));
+    public ulong HashSeed { get; } =
+        Hash64.Compute(BitConverter.GetBytes(row.PeriodStart.DayNumber), IdempotencyKeyTable.ComputeHashSeed(row.Name));
 
     /// <summary>Returns how the numbers of a date are printed. The most recent result is cached.</summary>
     /// <remarks>
     /// Reads also fill the cache, and it is not part of a snapshot, so its content differs between members. It must
     /// therefore be keyed by every input of the result.
     /// </remarks>
-    public PrintedForm FormOf(DateOnly date, NumberFormat format)
+    public NumberTemplate GetTemplate(DateOnly date, NumberFormat format)
     {
-        if (_cached is { } cached && cached.Form.Date == date && ReferenceEquals(cached.Format, format))
+        if (_cachedTemplate is { } cached && cached.Template.Date == date && ReferenceEquals(cached.Format, format))
         {
-            return cached.Form;
+            return cached.Template;
         }
 
-        var form = format.FormOf(date);
-        _cached = (format, form);
-        return form;
+        var template = format.GetTemplate(date);
+        _cachedTemplate = (format, template);
+        return template;
     }
 
     /// <summary>Finds a number that was given and is not archived.</summary>
-    public bool TryFind(long id, out NumberRow number)
+    public bool TryFindNumber(long id, out IssuedNumberRow number)
     {
-        var isKept = id >= Row.KeptFrom && id <= Row.Last;
-        number = isKept ? NumberRow.Read(Numbers[Numbers.First + (id - Row.KeptFrom)].Span) : default;
-        return isKept;
+        var isRetained = id >= Row.FirstRetainedId && id <= Row.LastId;
+        number = isRetained
+            ? IssuedNumberRow.Read(Numbers[Numbers.FirstOffset + (id - Row.FirstRetainedId)].Span)
+            : default;
+        return isRetained;
     }
 
     /// <summary>The place of a void number; the complement of where it would stand when it is none.</summary>
-    public int PlaceOfVoid(long id)
+    public int FindVoidedIndex(long id)
     {
-        var (low, high) = (0, Voids.Count);
+        var (low, high) = (0, VoidedNumbers.Count);
         while (low < high)
         {
             var middle = (low + high) / 2;
-            (low, high) = Voids[middle].Id < id ? (middle + 1, high) : (low, middle);
+            (low, high) = VoidedNumbers[middle].Id < id ? (middle + 1, high) : (low, middle);
         }
 
-        return low < Voids.Count && Voids[low].Id == id ? low : ~low;
+        return low < VoidedNumbers.Count && VoidedNumbers[low].Id == id ? low : ~low;
     }
 }

@@ -20,34 +20,34 @@ public enum PeriodKind
 }
 
 /// <summary>Which dates are numbered together. A period is known by its first day, and to people by its name.</summary>
-/// <param name="YearBegins">Month × 100 + day; 101 unless years begin on another day.</param>
-public readonly record struct PeriodRule(PeriodKind Kind, int YearBegins = 101)
+/// <param name="YearStart">Month × 100 + day; 101 unless years begin on another day.</param>
+public readonly record struct PeriodRule(PeriodKind Kind, int YearStart = 101)
 {
     /// <summary>Dates are from here on, so that two digits name a year.</summary>
-    public static readonly DateOnly FirstDate = new(2001, 1, 1);
+    public static readonly DateOnly MinDate = new(2001, 1, 1);
 
-    public static readonly DateOnly LastDate = new(2099, 12, 31);
+    public static readonly DateOnly MaxDate = new(2099, 12, 31);
 
     /// <summary>The name of the only period of a register whose numbers never start again.</summary>
-    public const string Always = "all";
+    public const string SinglePeriodName = "all";
 
     private const string DayFormat = "yyyy-MM-dd";
 
-    private const int January = 101;
+    private const int JanuaryFirst = 101;
 
     /// <summary>When numbers start again, in a word: year, month or day; null for never.</summary>
     public string? KindText => Kind == PeriodKind.None ? null : Kind.ToString().ToLowerInvariant();
 
     /// <summary>The begin of a year, such as 07-01.</summary>
-    public string YearBeginsText => $"{YearBegins / 100:00}-{YearBegins % 100:00}";
+    public string YearStartText => $"{YearStart / 100:00}-{YearStart % 100:00}";
 
     /// <summary>Reads what people and programs say. What is no period, or no begin of a year, becomes a rule that its
     /// own check refuses.</summary>
     /// <param name="kind">Null for never.</param>
-    /// <param name="yearBegins">Null for the first of January.</param>
-    public static PeriodRule Of(string? kind, string? yearBegins)
+    /// <param name="yearStart">Null for the first of January.</param>
+    public static PeriodRule Parse(string? kind, string? yearStart)
     {
-        var read = kind switch
+        var periodKind = kind switch
         {
             null => PeriodKind.None,
             "year" => PeriodKind.Year,
@@ -55,73 +55,75 @@ public readonly record struct PeriodRule(PeriodKind Kind, int YearBegins = 101)
             "day" => PeriodKind.Day,
             _ => (PeriodKind)(-1),
         };
-        var begins =
-            yearBegins is [_, _, '-', _, _]
-            && int.TryParse(yearBegins.Remove(2, 1), NumberStyles.None, CultureInfo.InvariantCulture, out var day)
+        var monthDay =
+            yearStart is [_, _, '-', _, _]
+            && int.TryParse(yearStart.Remove(2, 1), NumberStyles.None, CultureInfo.InvariantCulture, out var day)
                 ? day
                 : 0;
-        return new PeriodRule(read, yearBegins is null ? January : begins);
+        return new PeriodRule(periodKind, yearStart is null ? JanuaryFirst : monthDay);
     }
 
     /// <summary>What is wrong, in one line; null when nothing is.</summary>
-    public string? Check()
+    public string? Validate()
     {
-        var (month, day) = (YearBegins / 100, YearBegins % 100);
+        var (month, day) = (YearStart / 100, YearStart % 100);
         return Kind is < PeriodKind.None or > PeriodKind.Day ? "A period must be year, month or day."
-            : YearBegins == 229
+            : YearStart == 229
                 ? "A year cannot begin on the 29th of February, which most years do not have. Take 03-01 or 02-28."
-            : !TryReadDate($"2001-{month:D2}-{day:D2}", out _)
+            : !TryParseDate($"2001-{month:D2}-{day:D2}", out _)
                 ? "The begin of a year must be a month and a day, such as 07-01."
-            : YearBegins != January && Kind != PeriodKind.Year
+            : YearStart != JanuaryFirst && Kind != PeriodKind.Year
                 ? "Only numbers that start again each year can have a begin of the year."
             : null;
     }
 
-    public static string? Check(DateOnly date) =>
-        date >= FirstDate && date <= LastDate
+    public static string? ValidateDate(DateOnly date) =>
+        date >= MinDate && date <= MaxDate
             ? null
-            : $"A date must be {FirstDate.ToString(DayFormat, CultureInfo.InvariantCulture)} to {LastDate.ToString(DayFormat, CultureInfo.InvariantCulture)}.";
+            : $"A date must be {MinDate.ToString(DayFormat, CultureInfo.InvariantCulture)} to {MaxDate.ToString(DayFormat, CultureInfo.InvariantCulture)}.";
 
     /// <summary>Reads a date such as 2026-12-31; false for any other text, and for days that do not exist.</summary>
-    public static bool TryReadDate(string? text, out DateOnly date) =>
+    public static bool TryParseDate(string? text, out DateOnly date) =>
         DateOnly.TryParseExact(text, DayFormat, CultureInfo.InvariantCulture, DateTimeStyles.None, out date);
 
     /// <summary>The first day of the period that a date is in.</summary>
-    public DateOnly BeginOf(DateOnly date) =>
+    public DateOnly GetPeriodStart(DateOnly date) =>
         Kind switch
         {
             PeriodKind.Day => date,
             PeriodKind.Month => new DateOnly(date.Year, date.Month, 1),
-            PeriodKind.Year => YearFrom(((date.Month * 100) + date.Day) >= YearBegins ? date.Year : date.Year - 1),
+            PeriodKind.Year => GetYearStartDate(
+                ((date.Month * 100) + date.Day) >= YearStart ? date.Year : date.Year - 1
+            ),
             _ => default,
         };
 
     /// <summary>The first day of the period behind one; there is one.</summary>
-    public DateOnly After(DateOnly begin) =>
+    public DateOnly GetNextPeriodStart(DateOnly periodStart) =>
         Kind switch
         {
-            PeriodKind.Day => begin.AddDays(1),
-            PeriodKind.Month => begin.AddMonths(1),
-            _ => begin.AddYears(1),
+            PeriodKind.Day => periodStart.AddDays(1),
+            PeriodKind.Month => periodStart.AddMonths(1),
+            _ => periodStart.AddYears(1),
         };
 
     /// <summary>What people call a period: 2026 (the year it begins in), 2026-12 or 2026-12-31.</summary>
-    public string NameOf(DateOnly begin) =>
+    public string GetPeriodName(DateOnly periodStart) =>
         Kind switch
         {
-            PeriodKind.Day => begin.ToString(DayFormat, CultureInfo.InvariantCulture),
-            PeriodKind.Month => begin.ToString("yyyy-MM", CultureInfo.InvariantCulture),
-            PeriodKind.Year => begin.ToString("yyyy", CultureInfo.InvariantCulture),
-            _ => Always,
+            PeriodKind.Day => periodStart.ToString(DayFormat, CultureInfo.InvariantCulture),
+            PeriodKind.Month => periodStart.ToString("yyyy-MM", CultureInfo.InvariantCulture),
+            PeriodKind.Year => periodStart.ToString("yyyy", CultureInfo.InvariantCulture),
+            _ => SinglePeriodName,
         };
 
     /// <summary>Finds a period by its name; false when the register cannot have it.</summary>
-    public bool TryRead(string name, out DateOnly begin)
+    public bool TryParsePeriodName(string name, out DateOnly periodStart)
     {
-        begin = default;
+        periodStart = default;
         if (Kind == PeriodKind.None)
         {
-            return name == Always;
+            return name == SinglePeriodName;
         }
 
         var day = Kind switch
@@ -130,14 +132,14 @@ public readonly record struct PeriodRule(PeriodKind Kind, int YearBegins = 101)
             PeriodKind.Month => name + "-01",
             _ => name,
         };
-        if (!TryReadDate(day, out var date) || date.Year < FirstDate.Year - 1 || date > LastDate)
+        if (!TryParseDate(day, out var date) || date.Year < MinDate.Year - 1 || date > MaxDate)
         {
             return false; // The first date may be in a period that began the year before.
         }
 
-        begin = BeginOf(date);
+        periodStart = GetPeriodStart(date);
         return true;
     }
 
-    internal DateOnly YearFrom(int year) => new(year, YearBegins / 100, YearBegins % 100);
+    internal DateOnly GetYearStartDate(int year) => new(year, YearStart / 100, YearStart % 100);
 }

@@ -10,12 +10,12 @@ namespace Ordo.StateMachine;
 /// The register of one sequence: its periods, how their numbers are printed, and which document got which.
 /// </summary>
 /// <param name="owner">The owner of the sequence. The register itself counts against that user.</param>
-internal sealed class Register(ContentHash content, QuotaTable quotas, RegisterRow row, long start, ulong owner)
+internal sealed class Register(ContentHash contentHash, QuotaTable quotas, RegisterRow row, long start, ulong owner)
 {
     private readonly ByteWriter _scratch = new();
     private readonly SortedList<DateOnly, Period> _periods = [];
     private readonly List<FormatRow> _formats = [];
-    private readonly List<NumberFormat> _read = []; // The formats, read.
+    private readonly List<NumberFormat> _parsedFormats = []; // The formats, read.
 
     public RegisterRow Row { get; } = row;
 
@@ -23,71 +23,83 @@ internal sealed class Register(ContentHash content, QuotaTable quotas, RegisterR
     public IList<Period> Periods => _periods.Values;
 
     /// <summary>The newest period in which a number was given, or the newest one; null without any.</summary>
-    public Period? Newest =>
-        _periods.Values.LastOrDefault(static period => period.Row.Last >= period.Row.Start)
+    public Period? LatestPeriod =>
+        _periods.Values.LastOrDefault(static period => period.Row.LastId >= period.Row.StartId)
         ?? _periods.Values.LastOrDefault();
 
     /// <summary>The formats, each from its period on.</summary>
     public IReadOnlyList<FormatRow> Formats => _formats;
 
     /// <summary>How many numbers it holds.</summary>
-    public int Count => _periods.Values.Sum(static period => period.Numbers.Count);
+    public int NumberCount => _periods.Values.Sum(static period => period.Numbers.Count);
 
     /// <summary>
     /// How many numbers were ever archived, modulo 2^64. A paged read compares it to detect an archive between pages.
     /// </summary>
-    public long Archived =>
+    public long ArchivedCount =>
         _periods.Values.Aggregate(0L, static (sum, period) =>
-            unchecked(sum + (period.Row.KeptFrom - period.Row.Start))
+            unchecked(sum + (period.Row.FirstRetainedId - period.Row.StartId))
         );
 
-    public Period? Find(DateOnly begin) => _periods.GetValueOrDefault(begin);
+    public Period? FindPeriod(DateOnly periodStart) => _periods.GetValueOrDefault(periodStart);
 
-    public NumberFormat FormatOf(DateOnly begin)
+    public NumberFormat GetFormat(DateOnly periodStart)
     {
-        var at = _formats.Count - 1;
-        while (at > 0 && _formats[at].From > begin)
+        var index = _formats.Count - 1;
+        while (index > 0 && _formats[index].FromPeriod > periodStart)
         {
-            at--;
+            index--;
         }
 
-        return _read[at];
+        return _parsedFormats[index];
     }
 
-    public PrintedForm FormOf(DateOnly date)
+    public NumberTemplate GetTemplate(DateOnly date)
     {
-        var begin = Row.Rule.BeginOf(date);
-        return Find(begin) is { } period ? period.FormOf(date, FormatOf(begin)) : FormatOf(begin).FormOf(date);
+        var periodStart = Row.Rule.GetPeriodStart(date);
+        return FindPeriod(periodStart) is { } period
+            ? period.GetTemplate(date, GetFormat(periodStart))
+            : GetFormat(periodStart).GetTemplate(date);
     }
 
     /// <summary>Begins a period, which counts from the start of the sequence unless another one is said.</summary>
-    public Period Begin(DateOnly begin, Moment now, long? from = null) =>
-        Add(
-            new PeriodRow(Row.Name, begin, from ?? start, from ?? start, (from ?? start) - 1, default, ClosedMs: 0)
+    public Period OpenPeriod(DateOnly periodStart, CommandContext context, long? startId = null) =>
+        AddPeriod(
+            new PeriodRow(
+                Row.Name,
+                periodStart,
+                startId ?? start,
+                startId ?? start,
+                (startId ?? start) - 1,
+                default,
+                ClosedAtMs: 0
+            )
             {
-                Owner = now.Owner,
+                OwnerId = context.OwnerId,
             }
         );
 
-    public Period Add(PeriodRow period)
+    public Period AddPeriod(PeriodRow period)
     {
         var added = new Period(period);
-        _periods.Add(period.Begin, added);
-        content.Add(period);
-        quotas.Charge(Resource.Registers, period.Owner, Footprint.Period(Row.Name.Length));
+        _periods.Add(period.PeriodStart, added);
+        contentHash.Add(period);
+        quotas.Charge(QuotaResource.Registers, period.OwnerId, MemoryFootprint.ForPeriod(Row.Name.Length));
         return added;
     }
 
     /// <summary>The id given last in a period; one below its start when none was.</summary>
-    public long LastOf(Period? period) => period?.Row.Last ?? start - 1;
+    public long GetLastId(Period? period) => period?.Row.LastId ?? start - 1;
 
     /// <summary>
     /// The first period behind all that have a number which is not void: a changed format counts from there.
     /// </summary>
-    public DateOnly NextFree =>
-        _periods.Values.LastOrDefault(static period => period.Row.Last >= period.Row.Start + period.Voids.Count)
+    public DateOnly NextUnusedPeriodStart =>
+        _periods.Values.LastOrDefault(static period =>
+            period.Row.LastId >= period.Row.StartId + period.VoidedNumbers.Count
+        )
             is { } last
-            ? Row.Rule.After(last.Row.Begin)
+            ? Row.Rule.GetNextPeriodStart(last.Row.PeriodStart)
             : default;
 
     /// <summary>
@@ -95,41 +107,50 @@ internal sealed class Register(ContentHash content, QuotaTable quotas, RegisterR
     /// </summary>
     public void SetFormat(FormatRow next)
     {
-        while (_formats.Count > 0 && _formats[^1].From >= next.From)
+        while (_formats.Count > 0 && _formats[^1].FromPeriod >= next.FromPeriod)
         {
-            content.Remove(_formats[^1]);
-            quotas.Refund(Resource.Registers, _formats[^1].Owner, FootprintOf(_formats[^1]));
+            contentHash.Remove(_formats[^1]);
+            quotas.Refund(QuotaResource.Registers, _formats[^1].OwnerId, GetFootprint(_formats[^1]));
             _formats.RemoveAt(_formats.Count - 1);
-            _read.RemoveAt(_read.Count - 1);
+            _parsedFormats.RemoveAt(_parsedFormats.Count - 1);
         }
 
         _formats.Add(next);
-        _read.Add(NumberFormat.Of(next.Format, Row.Rule));
-        content.Add(next);
-        quotas.Charge(Resource.Registers, next.Owner, FootprintOf(next));
+        _parsedFormats.Add(NumberFormat.Parse(next.Format, Row.Rule));
+        contentHash.Add(next);
+        quotas.Charge(QuotaResource.Registers, next.OwnerId, GetFootprint(next));
     }
 
     /// <summary>Whether numbers of another format could look like some that were given.</summary>
-    public bool MayLookLike(string format)
+    public bool CanCollideWith(string format)
     {
-        var (next, free) = (NumberFormat.Of(format, Row.Rule), NextFree);
-        return _formats.Zip(_read).Any(each => each.First.From < free && next.MayLookLike(each.Second));
+        var (next, unusedFrom) = (NumberFormat.Parse(format, Row.Rule), NextUnusedPeriodStart);
+        return _formats
+            .Zip(_parsedFormats)
+            .Any(pair => pair.First.FromPeriod < unusedFrom && next.CanCollideWith(pair.Second));
     }
 
     /// <summary>Gives the next numbers of a period, which has as many, to documents of one date.</summary>
-    public void Give(Period period, long count, DateOnly date, Moment now, long timeMs, ReadOnlySpan<byte> key)
+    public void IssueNumbers(
+        Period period,
+        long count,
+        DateOnly date,
+        CommandContext context,
+        long timeMs,
+        ReadOnlySpan<byte> key
+    )
     {
-        NumberRow.Write(_scratch, now.Position, date, timeMs, now.Owner, key);
-        for (var left = count; left > 0; left--)
+        IssuedNumberRow.Write(_scratch, context.Position, date, timeMs, context.OwnerId, key);
+        for (var remaining = count; remaining > 0; remaining--)
         {
-            Add(period, _scratch.Written);
+            AddNumber(period, _scratch.WrittenSpan);
         }
 
-        content.Replace(
+        contentHash.Replace(
             ref period.Row,
             period.Row with
             {
-                Last = period.Row.Last + count,
+                LastId = period.Row.LastId + count,
                 LastDate = date > period.Row.LastDate ? date : period.Row.LastDate,
             }
         );
@@ -138,117 +159,128 @@ internal sealed class Register(ContentHash content, QuotaTable quotas, RegisterR
     /// <summary>A period without numbers goes on above one, as if all up to there were archived.</summary>
     public void SkipTo(Period period, long id)
     {
-        if (id > period.Row.Last)
+        if (id > period.Row.LastId)
         {
-            content.Replace(ref period.Row, period.Row with { Last = id, KeptFrom = id + 1 });
+            contentHash.Replace(ref period.Row, period.Row with { LastId = id, FirstRetainedId = id + 1 });
         }
     }
 
     /// <summary>Adds a number behind all others of its period.</summary>
-    public void Add(Period period, ReadOnlySpan<byte> record)
+    public void AddNumber(Period period, ReadOnlySpan<byte> record)
     {
-        content.Add(ContentHash.Of(record, period.Seed));
+        contentHash.Add(ContentHash.Compute(record, period.HashSeed));
         period.Numbers.Add(record);
-        var number = NumberRow.Read(record);
-        quotas.Charge(Resource.Registers, number.Owner, Footprint.Numbers(1, number.Key.Length));
+        var number = IssuedNumberRow.Read(record);
+        quotas.Charge(
+            QuotaResource.Registers,
+            number.OwnerId,
+            MemoryFootprint.ForNumbers(1, number.IdempotencyKey.Length)
+        );
     }
 
-    public void Add(Period period, VoidRow mark)
+    public void AddVoidedNumber(Period period, VoidedNumberRow voidRow)
     {
-        period.Voids.Insert(~period.PlaceOfVoid(mark.Id), mark);
-        content.Add(mark);
-        quotas.Charge(Resource.Registers, mark.Owner, FootprintOf(mark));
+        period.VoidedNumbers.Insert(~period.FindVoidedIndex(voidRow.Id), voidRow);
+        contentHash.Add(voidRow);
+        quotas.Charge(QuotaResource.Registers, voidRow.OwnerId, GetFootprint(voidRow));
     }
 
     /// <summary>
     /// A void number is nobody's predecessor: a date that was mistyped holds up none that comes later.
     /// </summary>
-    public void SetLastDate(Period period)
+    public void RecomputeLastDate(Period period)
     {
-        var last = period.Row.Last;
-        while (last >= period.Row.KeptFrom && period.PlaceOfVoid(last) >= 0)
+        var last = period.Row.LastId;
+        while (last >= period.Row.FirstRetainedId && period.FindVoidedIndex(last) >= 0)
         {
             last--;
         }
 
-        if (period.TryFind(last, out var number))
+        if (period.TryFindNumber(last, out var number))
         {
-            content.Replace(ref period.Row, period.Row with { LastDate = number.Date });
+            contentHash.Replace(ref period.Row, period.Row with { LastDate = number.Date });
         }
-        else if (last < period.Row.Start)
+        else if (last < period.Row.StartId)
         {
-            content.Replace(ref period.Row, period.Row with { LastDate = default });
+            contentHash.Replace(ref period.Row, period.Row with { LastDate = default });
         }
     }
 
-    public void SetClosed(Period period, long closedMs) =>
-        content.Replace(ref period.Row, period.Row with { ClosedMs = closedMs });
+    public void SetClosed(Period period, long closedAtMs) =>
+        contentHash.Replace(ref period.Row, period.Row with { ClosedAtMs = closedAtMs });
 
     /// <summary>
     /// Removes the first numbers of a period, those given up to a position, and gives how many that were.
     /// </summary>
-    public int Archive(Period period, ulong upTo)
+    public int Archive(Period period, ulong maxPosition)
     {
-        var keptFrom = period.Row.KeptFrom;
+        var firstRetainedId = period.Row.FirstRetainedId;
         while (
-            keptFrom <= period.Row.Last && NumberRow.Read(period.Numbers[period.Numbers.First].Span).Position <= upTo
+            firstRetainedId <= period.Row.LastId
+            && IssuedNumberRow.Read(period.Numbers[period.Numbers.FirstOffset].Span).Position <= maxPosition
         )
         {
-            var record = period.Numbers[period.Numbers.First].Span;
-            var number = NumberRow.Read(record);
-            content.Remove(ContentHash.Of(record, period.Seed));
-            quotas.Refund(Resource.Registers, number.Owner, Footprint.Numbers(1, number.Key.Length));
+            var record = period.Numbers[period.Numbers.FirstOffset].Span;
+            var number = IssuedNumberRow.Read(record);
+            contentHash.Remove(ContentHash.Compute(record, period.HashSeed));
+            quotas.Refund(
+                QuotaResource.Registers,
+                number.OwnerId,
+                MemoryFootprint.ForNumbers(1, number.IdempotencyKey.Length)
+            );
             period.Numbers.RemoveFirst();
-            keptFrom++;
+            firstRetainedId++;
         }
 
-        var numbers = (int)(keptFrom - period.Row.KeptFrom);
-        if (numbers == 0)
+        var archivedCount = (int)(firstRetainedId - period.Row.FirstRetainedId);
+        if (archivedCount == 0)
         {
             return 0;
         }
 
-        var voids = period.Voids.TakeWhile(mark => mark.Id < keptFrom).ToList();
-        foreach (var mark in voids)
+        var voids = period.VoidedNumbers.TakeWhile(voidRow => voidRow.Id < firstRetainedId).ToList();
+        foreach (var voidRow in voids)
         {
-            content.Remove(mark);
-            quotas.Refund(Resource.Registers, mark.Owner, FootprintOf(mark));
+            contentHash.Remove(voidRow);
+            quotas.Refund(QuotaResource.Registers, voidRow.OwnerId, GetFootprint(voidRow));
         }
 
-        period.Voids.RemoveRange(0, voids.Count);
-        content.Replace(ref period.Row, period.Row with { KeptFrom = keptFrom });
-        return numbers;
+        period.VoidedNumbers.RemoveRange(0, voids.Count);
+        contentHash.Replace(ref period.Row, period.Row with { FirstRetainedId = firstRetainedId });
+        return archivedCount;
     }
 
     /// <summary>Takes a register without numbers out of the content.</summary>
-    public void Drop()
+    public void OnRemoved()
     {
         foreach (var period in _periods.Values)
         {
-            content.Remove(period.Row);
-            quotas.Refund(Resource.Registers, period.Row.Owner, Footprint.Period(Row.Name.Length));
+            contentHash.Remove(period.Row);
+            quotas.Refund(QuotaResource.Registers, period.Row.OwnerId, MemoryFootprint.ForPeriod(Row.Name.Length));
         }
 
         foreach (var format in _formats)
         {
-            content.Remove(format);
-            quotas.Refund(Resource.Registers, format.Owner, FootprintOf(format));
+            contentHash.Remove(format);
+            quotas.Refund(QuotaResource.Registers, format.OwnerId, GetFootprint(format));
         }
 
-        content.Remove(Row);
-        quotas.Refund(Resource.Registers, owner, Footprint.Register(Row.Name.Length));
+        contentHash.Remove(Row);
+        quotas.Refund(QuotaResource.Registers, owner, MemoryFootprint.ForRegister(Row.Name.Length));
     }
 
-    private static Usage FootprintOf(FormatRow format) => Footprint.Format(format.Name.Length, format.Format.Length);
+    private static QuotaUsage GetFootprint(FormatRow format) =>
+        MemoryFootprint.ForFormat(format.Name.Length, format.Format.Length);
 
-    private static Usage FootprintOf(VoidRow mark) => Footprint.Void(mark.Name.Length, mark.Reason.Length);
+    private static QuotaUsage GetFootprint(VoidedNumberRow voidRow) =>
+        MemoryFootprint.ForVoidedNumber(voidRow.Name.Length, voidRow.Reason.Length);
 
     /// <summary>Reads a number as it is printed, and a date whose documents have such numbers.</summary>
-    public bool TryRead(string text, out DateOnly date, out long id)
+    public bool TryParseNumber(string text, out DateOnly date, out long id)
     {
-        foreach (var format in _read)
+        foreach (var format in _parsedFormats)
         {
-            if (format.TryRead(text, out date, out id) && FormatOf(Row.Rule.BeginOf(date)) == format)
+            if (format.TryParseNumber(text, out date, out id) && GetFormat(Row.Rule.GetPeriodStart(date)) == format)
             {
                 return true;
             }
@@ -261,33 +293,33 @@ internal sealed class Register(ContentHash content, QuotaTable quotas, RegisterR
     /// <summary>
     /// Finds what somebody calls a number: as it is printed, or its id alone where only one period has given it.
     /// </summary>
-    public CommandStatus Find(string number, out Period? period, out long id)
+    public CommandStatus FindNumber(string number, out Period? period, out long id)
     {
         period = null;
         if (
-            TryRead(number, out var date, out id)
-            && Find(Row.Rule.BeginOf(date)) is { } named
-            && (!named.TryFind(id, out var row) || FormOf(row.Date).TextOf(id) == number)
+            TryParseNumber(number, out var date, out id)
+            && FindPeriod(Row.Rule.GetPeriodStart(date)) is { } parsedPeriod
+            && (!parsedPeriod.TryFindNumber(id, out var row) || GetTemplate(row.Date).Format(id) == number)
         )
         {
-            period = named;
+            period = parsedPeriod;
         }
-        else if (long.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out var sought))
+        else if (long.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out var parsedId))
         {
-            var given = _periods
-                .Values.Where(each => sought >= each.Row.Start && sought <= each.Row.Last)
+            var candidates = _periods
+                .Values.Where(candidate => parsedId >= candidate.Row.StartId && parsedId <= candidate.Row.LastId)
                 .Take(2)
                 .ToList();
-            if (given.Count > 1)
+            if (candidates.Count > 1)
             {
                 return CommandStatus.NumberAmbiguous;
             }
 
-            (period, id) = (given.FirstOrDefault(), sought);
+            (period, id) = (candidates.FirstOrDefault(), parsedId);
         }
 
-        return period is null || id < period.Row.Start || id > period.Row.Last ? CommandStatus.NoNumber
-            : id < period.Row.KeptFrom ? CommandStatus.NumberArchived
+        return period is null || id < period.Row.StartId || id > period.Row.LastId ? CommandStatus.NumberNotFound
+            : id < period.Row.FirstRetainedId ? CommandStatus.NumberArchived
             : CommandStatus.Ok;
     }
 }

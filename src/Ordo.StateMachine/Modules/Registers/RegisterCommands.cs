@@ -12,40 +12,42 @@ public abstract record RegisterCommand(string Name) : Command
     /// <summary>The most numbers that one command may take: each has a line of its own.</summary>
     public const int MaxCount = 1000;
 
-    private const int MaxReason = 500;
+    private const int MaxReasonLength = 500;
 
-    /// <summary>Reads one of these commands but for <see cref="IssueCommand"/>, which is read in place.</summary>
+    /// <summary>Reads one of these commands but for <see cref="IssueNumbersCommand"/>, which is read in place.</summary>
     internal static RegisterCommand Read(CommandKind kind, scoped ref ByteReader reader)
     {
-        var name = reader.Text();
+        var name = reader.ReadString();
         RegisterCommand? command = kind switch
         {
             CommandKind.CreateRegister => CreateRegisterCommand.Read(name, ref reader),
-            CommandKind.SetFormat => new SetFormatCommand(name, reader.Text()),
-            CommandKind.VoidNumber => new VoidNumberCommand(name, reader.Text(), reader.Text()),
-            CommandKind.ClosePeriod => new ClosePeriodCommand(name, reader.Text(), reader.Bool()),
-            CommandKind.Archive => new ArchiveCommand(name, reader.Text(), reader.Var()),
+            CommandKind.SetFormat => new SetFormatCommand(name, reader.ReadString()),
+            CommandKind.VoidNumber => new VoidNumberCommand(name, reader.ReadString(), reader.ReadString()),
+            CommandKind.ClosePeriod => new ClosePeriodCommand(name, reader.ReadString(), reader.ReadBool()),
+            CommandKind.ArchiveNumbers => new ArchiveNumbersCommand(name, reader.ReadString(), reader.ReadVarUInt64()),
             _ => null,
         };
-        if (command is null || reader.Failed || command.Check() is not null)
+        if (command is null || reader.HasFailed || command.Validate() is not null)
         {
-            reader.Fail();
+            reader.MarkFailed();
         }
 
         return command ?? new SetFormatCommand(name, "");
     }
 
-    internal override void WriteFields(ByteWriter writer) => writer.Text(Name);
+    internal override void WriteFields(ByteWriter writer) => writer.WriteString(Name);
 
-    private protected static string? CheckReason(string? reason) =>
-        reason is { Length: > 0 and <= MaxReason } && !string.IsNullOrWhiteSpace(reason) && !reason.Any(char.IsControl)
+    private protected static string? ValidateReason(string? reason) =>
+        reason is { Length: > 0 and <= MaxReasonLength }
+        && !string.IsNullOrWhiteSpace(reason)
+        && !reason.Any(char.IsControl)
             ? null
-            : $"A reason must be 1 to {MaxReason} characters on one line.";
+            : $"A reason must be 1 to {MaxReasonLength} characters on one line.";
 }
 
 /// <summary>Creates a sequence with a register; the same again changes nothing.</summary>
 /// <param name="Start">The first number of each period.</param>
-/// <param name="Starts">Periods by name that begin with another number, as counters do that come from elsewhere in the
+/// <param name="PeriodStartIds">Periods by name that begin with another number, as counters do that come from elsewhere in the
 /// middle of a year.</param>
 public sealed record CreateRegisterCommand(
     string Name,
@@ -54,44 +56,45 @@ public sealed record CreateRegisterCommand(
     bool IsChronological = false,
     long Start = 1,
     long? KeyRetentionMs = null,
-    IReadOnlyDictionary<string, long>? Starts = null
+    IReadOnlyDictionary<string, long>? PeriodStartIds = null
 ) : RegisterCommand(Name)
 {
-    private const int MaxStarts = 1000;
+    private const int MaxPeriodStartIds = 1000;
 
     internal override CommandKind Kind => CommandKind.CreateRegister;
 
-    public override string? Check() =>
-        SequenceName.Check(Name)
-        ?? Rule.Check()
-        ?? NumberFormat.Check(Format, Rule)
-        ?? SequenceRules.CheckStart(Start)
-        ?? (KeyRetentionMs is { } retention ? RequestKey.CheckRetention(retention) : null)
+    public override string? Validate() =>
+        SequenceName.Validate(Name)
+        ?? Rule.Validate()
+        ?? NumberFormat.Validate(Format, Rule)
+        ?? SequenceRules.ValidateStart(Start)
+        ?? (KeyRetentionMs is { } retention ? IdempotencyKeyRules.ValidateRetention(retention) : null)
         ?? (
-            Starts is null ? null
-            : Starts.Count > MaxStarts ? $"At most {MaxStarts} periods can have a start of their own."
-            : Starts.Select(CheckStart).FirstOrDefault(static wrong => wrong is not null)
+            PeriodStartIds is null ? null
+            : PeriodStartIds.Count > MaxPeriodStartIds
+                ? $"At most {MaxPeriodStartIds} periods can have a start of their own."
+            : PeriodStartIds.Select(ValidatePeriodStartId).FirstOrDefault(static error => error is not null)
         );
 
     internal override void WriteFields(ByteWriter writer)
     {
         base.WriteFields(writer);
-        writer.Text(Format);
-        writer.Byte((byte)Rule.Kind);
-        writer.Var((ulong)Rule.YearBegins);
-        writer.Bool(IsChronological);
-        writer.Var((ulong)Start);
-        writer.Var((ulong)(KeyRetentionMs ?? 0));
-        writer.Var((ulong)(Starts?.Count ?? 0));
+        writer.WriteString(Format);
+        writer.WriteByte((byte)Rule.Kind);
+        writer.WriteVarUInt64((ulong)Rule.YearStart);
+        writer.WriteBool(IsChronological);
+        writer.WriteVarUInt64((ulong)Start);
+        writer.WriteVarUInt64((ulong)(KeyRetentionMs ?? 0));
+        writer.WriteVarUInt64((ulong)(PeriodStartIds?.Count ?? 0));
         foreach (
-            var (period, start) in (Starts ?? new Dictionary<string, long>()).OrderBy(
-                static each => each.Key,
+            var (period, start) in (PeriodStartIds ?? new Dictionary<string, long>()).OrderBy(
+                static entry => entry.Key,
                 StringComparer.Ordinal
             )
         )
         {
-            writer.Text(period);
-            writer.Var((ulong)start);
+            writer.WriteString(period);
+            writer.WriteVarUInt64((ulong)start);
         }
     }
 
@@ -99,28 +102,32 @@ public sealed record CreateRegisterCommand(
     {
         var command = new CreateRegisterCommand(
             name,
-            reader.Text(),
-            new PeriodRule((PeriodKind)reader.Byte(), reader.Count(int.MaxValue)),
-            reader.Bool(),
-            (long)reader.Var(),
-            reader.Var() is > 0 and var retention ? (long)retention : null
+            reader.ReadString(),
+            new PeriodRule((PeriodKind)reader.ReadByte(), reader.ReadBoundedInt32(int.MaxValue)),
+            reader.ReadBool(),
+            (long)reader.ReadVarUInt64(),
+            reader.ReadVarUInt64() is > 0 and var retention ? (long)retention : null
         );
-        var starts = new Dictionary<string, long>(StringComparer.Ordinal);
-        for (var left = reader.Count(MaxStarts); left > 0 && !reader.Failed; left--)
+        var startIds = new Dictionary<string, long>(StringComparer.Ordinal);
+        for (
+            var remaining = reader.ReadBoundedInt32(MaxPeriodStartIds);
+            remaining > 0 && !reader.HasFailed;
+            remaining--
+        )
         {
-            if (!starts.TryAdd(reader.Text(), (long)reader.Var()))
+            if (!startIds.TryAdd(reader.ReadString(), (long)reader.ReadVarUInt64()))
             {
-                reader.Fail();
+                reader.MarkFailed();
             }
         }
 
-        return starts.Count == 0 ? command : command with { Starts = starts };
+        return startIds.Count == 0 ? command : command with { PeriodStartIds = startIds };
     }
 
-    private string? CheckStart(KeyValuePair<string, long> start) =>
-        Rule.TryRead(start.Key, out _)
-            ? SequenceRules.CheckStart(start.Value)
-            : $"'{start.Key}' is no period of these numbers; such as {Rule.NameOf(Rule.BeginOf(new DateOnly(2026, 12, 31)))}.";
+    private string? ValidatePeriodStartId(KeyValuePair<string, long> start) =>
+        Rule.TryParsePeriodName(start.Key, out _)
+            ? SequenceRules.ValidateStart(start.Value)
+            : $"'{start.Key}' is no period of these numbers; such as {Rule.GetPeriodName(Rule.GetPeriodStart(new DateOnly(2026, 12, 31)))}.";
 }
 
 /// <summary>Has numbers printed in another way, from the first period on in which none was given.</summary>
@@ -129,34 +136,35 @@ public sealed record SetFormatCommand(string Name, string Format) : RegisterComm
     internal override CommandKind Kind => CommandKind.SetFormat;
 
     // Whether it tells the periods apart depends on the register.
-    public override string? Check() =>
-        SequenceName.Check(Name) ?? NumberFormat.Check(Format, new PeriodRule(PeriodKind.None));
+    public override string? Validate() =>
+        SequenceName.Validate(Name) ?? NumberFormat.Validate(Format, new PeriodRule(PeriodKind.None));
 
     internal override void WriteFields(ByteWriter writer)
     {
         base.WriteFields(writer);
-        writer.Text(Format);
+        writer.WriteString(Format);
     }
 }
 
 /// <summary>Gives the next numbers to documents of one date, all or none. With a key the same request is executed once
 /// (PROMISES 14).</summary>
-public sealed record IssueCommand(string Name, DateOnly Date, int Count = 1, string? Key = null) : RegisterCommand(Name)
+public sealed record IssueNumbersCommand(string Name, DateOnly Date, int Count = 1, string? IdempotencyKey = null)
+    : RegisterCommand(Name)
 {
-    internal override CommandKind Kind => CommandKind.Issue;
+    internal override CommandKind Kind => CommandKind.IssueNumbers;
 
-    public override string? Check() =>
-        SequenceName.Check(Name)
-        ?? PeriodRule.Check(Date)
+    public override string? Validate() =>
+        SequenceName.Validate(Name)
+        ?? PeriodRule.ValidateDate(Date)
         ?? (Count is >= 1 and <= MaxCount ? null : $"A count must be 1 to {MaxCount} where each number has a text.")
-        ?? (Key is null ? null : RequestKey.Check(Key));
+        ?? (IdempotencyKey is null ? null : IdempotencyKeyRules.Validate(IdempotencyKey));
 
     internal override void WriteFields(ByteWriter writer)
     {
         base.WriteFields(writer);
-        writer.Var((ulong)Date.DayNumber);
-        writer.Var((ulong)Count);
-        writer.Text(Key ?? "");
+        writer.WriteVarUInt64((ulong)Date.DayNumber);
+        writer.WriteVarUInt64((ulong)Count);
+        writer.WriteString(IdempotencyKey ?? "");
     }
 }
 
@@ -166,20 +174,20 @@ public sealed record VoidNumberCommand(string Name, string Number, string Reason
 {
     internal override CommandKind Kind => CommandKind.VoidNumber;
 
-    public override string? Check() =>
-        SequenceName.Check(Name)
+    public override string? Validate() =>
+        SequenceName.Validate(Name)
         ?? (
             Number is { Length: > 0 and <= 2 * NumberFormat.MaxLength }
                 ? null
                 : "Say which number it is, such as INV-2026-00017."
         )
-        ?? CheckReason(Reason);
+        ?? ValidateReason(Reason);
 
     internal override void WriteFields(ByteWriter writer)
     {
         base.WriteFields(writer);
-        writer.Text(Number);
-        writer.Text(Reason);
+        writer.WriteString(Number);
+        writer.WriteString(Reason);
     }
 }
 
@@ -188,15 +196,15 @@ public sealed record ClosePeriodCommand(string Name, string Period, bool IsClose
 {
     internal override CommandKind Kind => CommandKind.ClosePeriod;
 
-    public override string? Check() =>
-        SequenceName.Check(Name)
+    public override string? Validate() =>
+        SequenceName.Validate(Name)
         ?? (Period is { Length: > 0 and <= NumberFormat.MaxLength } ? null : "Say which period, such as 2026.");
 
     internal override void WriteFields(ByteWriter writer)
     {
         base.WriteFields(writer);
-        writer.Text(Period);
-        writer.Bool(IsClosed);
+        writer.WriteString(Period);
+        writer.WriteBool(IsClosed);
     }
 }
 
@@ -204,24 +212,24 @@ public sealed record ClosePeriodCommand(string Name, string Period, bool IsClose
 /// Removes numbers that were archived: those given up to the position at which the register was read.
 /// </summary>
 /// <param name="Period">Of one period only; empty for all.</param>
-public sealed record ArchiveCommand(string Name, string Period, ulong Position) : RegisterCommand(Name)
+public sealed record ArchiveNumbersCommand(string Name, string Period, ulong Position) : RegisterCommand(Name)
 {
-    internal override CommandKind Kind => CommandKind.Archive;
+    internal override CommandKind Kind => CommandKind.ArchiveNumbers;
 
-    public override string? Check() =>
-        SequenceName.Check(Name)
+    public override string? Validate() =>
+        SequenceName.Validate(Name)
         ?? (Period is { Length: <= NumberFormat.MaxLength } ? null : "Say which period, such as 2026.");
 
     internal override void WriteFields(ByteWriter writer)
     {
         base.WriteFields(writer);
-        writer.Text(Period);
-        writer.Var(Position);
+        writer.WriteString(Period);
+        writer.WriteVarUInt64(Position);
     }
 }
 
-/// <summary>The fields of an <see cref="IssueCommand"/>, read in place.</summary>
-internal ref struct IssueRequest
+/// <summary>The fields of an <see cref="IssueNumbersCommand"/>, read in place.</summary>
+internal ref struct IssueCommandFields
 {
     public ReadOnlySpan<byte> Name { get; private set; }
 
@@ -229,30 +237,35 @@ internal ref struct IssueRequest
 
     public int Count { get; private set; }
 
-    public ReadOnlySpan<byte> Key { get; private set; }
+    public ReadOnlySpan<byte> IdempotencyKey { get; private set; }
 
-    public static IssueRequest Read(scoped ref ByteReader reader)
+    public static IssueCommandFields Read(scoped ref ByteReader reader)
     {
-        var request = new IssueRequest
+        var request = new IssueCommandFields
         {
-            Name = reader.Blob(),
-            Date = FormatRow.ReadDay(ref reader),
-            Count = reader.Count(RegisterCommand.MaxCount),
-            Key = reader.Blob(),
+            Name = reader.ReadLengthPrefixedBytes(),
+            Date = FormatRow.ReadDate(ref reader),
+            Count = reader.ReadBoundedInt32(RegisterCommand.MaxCount),
+            IdempotencyKey = reader.ReadLengthPrefixedBytes(),
         };
         if (
             !SequenceName.IsValid(request.Name)
-            || PeriodRule.Check(request.Date) is not null
+            || PeriodRule.ValidateDate(request.Date) is not null
             || request.Count == 0
-            || !(request.Key.IsEmpty || RequestKey.IsValid(request.Key))
+            || !(request.IdempotencyKey.IsEmpty || IdempotencyKeyRules.IsValid(request.IdempotencyKey))
         )
         {
-            reader.Fail();
+            reader.MarkFailed();
         }
 
         return request;
     }
 
-    public readonly IssueCommand ToCommand() =>
-        new(Encoding.ASCII.GetString(Name), Date, Count, Key.IsEmpty ? null : Encoding.ASCII.GetString(Key));
+    public readonly IssueNumbersCommand ToCommand() =>
+        new(
+            Encoding.ASCII.GetString(Name),
+            Date,
+            Count,
+            IdempotencyKey.IsEmpty ? null : Encoding.ASCII.GetString(IdempotencyKey)
+        );
 }

@@ -6,27 +6,27 @@ namespace Ordo.StateMachine;
 
 /// <summary>What holds for a register as long as it lives.</summary>
 /// <param name="IsChronological">Whether no number is dated before the one that came before it in its period.</param>
-internal readonly record struct RegisterRow(string Name, PeriodRule Rule, bool IsChronological) : IRecord
+internal readonly record struct RegisterRow(string Name, PeriodRule Rule, bool IsChronological) : IStateRecord
 {
     public void WriteTo(ByteWriter writer)
     {
-        writer.Byte((byte)RecordKind.Register);
-        writer.Text(Name);
-        writer.Byte((byte)Rule.Kind);
-        writer.Var((ulong)Rule.YearBegins);
-        writer.Bool(IsChronological);
+        writer.WriteByte((byte)RecordKind.Register);
+        writer.WriteString(Name);
+        writer.WriteByte((byte)Rule.Kind);
+        writer.WriteVarUInt64((ulong)Rule.YearStart);
+        writer.WriteBool(IsChronological);
     }
 
     public static RegisterRow Read(ref ByteReader reader)
     {
         var row = new RegisterRow(
-            reader.Text(),
-            new PeriodRule((PeriodKind)reader.Byte(), reader.Count(int.MaxValue)),
-            reader.Bool()
+            reader.ReadString(),
+            new PeriodRule((PeriodKind)reader.ReadByte(), reader.ReadBoundedInt32(int.MaxValue)),
+            reader.ReadBool()
         );
-        if (row.Rule.Check() is not null)
+        if (row.Rule.Validate() is not null)
         {
-            reader.Fail();
+            reader.MarkFailed();
         }
 
         return row;
@@ -34,86 +34,98 @@ internal readonly record struct RegisterRow(string Name, PeriodRule Rule, bool I
 }
 
 /// <summary>How numbers are printed from one period on, until the next format's.</summary>
-internal readonly record struct FormatRow(string Name, DateOnly From, string Format, ulong Owner) : IRecord
+internal readonly record struct FormatRow(string Name, DateOnly FromPeriod, string Format, ulong OwnerId) : IStateRecord
 {
     public void WriteTo(ByteWriter writer)
     {
-        writer.Byte((byte)RecordKind.Format);
-        writer.Text(Name);
-        writer.Var((ulong)From.DayNumber);
-        writer.Text(Format);
-        writer.Var(Owner);
+        writer.WriteByte((byte)RecordKind.NumberFormat);
+        writer.WriteString(Name);
+        writer.WriteVarUInt64((ulong)FromPeriod.DayNumber);
+        writer.WriteString(Format);
+        writer.WriteVarUInt64(OwnerId);
     }
 
     public static FormatRow Read(ref ByteReader reader) =>
-        new(reader.Text(), ReadDay(ref reader), reader.Text(), reader.Var());
+        new(reader.ReadString(), ReadDate(ref reader), reader.ReadString(), reader.ReadVarUInt64());
 
-    internal static DateOnly ReadDay(ref ByteReader reader) =>
-        DateOnly.FromDayNumber(reader.Count(DateOnly.MaxValue.DayNumber));
+    internal static DateOnly ReadDate(ref ByteReader reader) =>
+        DateOnly.FromDayNumber(reader.ReadBoundedInt32(DateOnly.MaxValue.DayNumber));
 }
 
 /// <summary>One period: where its numbers stand.</summary>
-/// <param name="Begin">Its first day.</param>
-/// <param name="KeptFrom">Numbers below this one are archived.</param>
-/// <param name="Last">The number given last; one below the start when none was.</param>
+/// <param name="PeriodStart">Its first day.</param>
+/// <param name="FirstRetainedId">Numbers below this one are archived.</param>
+/// <param name="LastId">The number given last; one below the start when none was.</param>
 /// <param name="LastDate">What that one's document is dated.</param>
-/// <param name="ClosedMs">The clock of the member that closed it, in unix milliseconds; 0 while it is open.</param>
+/// <param name="ClosedAtMs">The clock of the member that closed it, in unix milliseconds; 0 while it is open.</param>
 internal readonly record struct PeriodRow(
     string Name,
-    DateOnly Begin,
-    long Start,
-    long KeptFrom,
-    long Last,
+    DateOnly PeriodStart,
+    long StartId,
+    long FirstRetainedId,
+    long LastId,
     DateOnly LastDate,
-    long ClosedMs
-) : IRecord
+    long ClosedAtMs
+) : IStateRecord
 {
     /// <summary>The user whose quota the period counts against, or 0.</summary>
-    public ulong Owner { get; init; }
+    public ulong OwnerId { get; init; }
 
     public void WriteTo(ByteWriter writer)
     {
-        writer.Byte((byte)RecordKind.Period);
-        writer.Byte((byte)Name.Length);
-        Encoding.ASCII.GetBytes(Name, writer.Take(Name.Length));
-        writer.UInt32((uint)Begin.DayNumber);
-        writer.UInt64((ulong)Start);
-        writer.UInt64((ulong)KeptFrom);
-        writer.UInt64((ulong)Last);
-        writer.UInt32((uint)LastDate.DayNumber);
-        writer.UInt64((ulong)ClosedMs);
-        writer.Var(Owner);
+        writer.WriteByte((byte)RecordKind.Period);
+        writer.WriteByte((byte)Name.Length);
+        Encoding.ASCII.GetBytes(Name, writer.Reserve(Name.Length));
+        writer.WriteUInt32((uint)PeriodStart.DayNumber);
+        writer.WriteUInt64((ulong)StartId);
+        writer.WriteUInt64((ulong)FirstRetainedId);
+        writer.WriteUInt64((ulong)LastId);
+        writer.WriteUInt32((uint)LastDate.DayNumber);
+        writer.WriteUInt64((ulong)ClosedAtMs);
+        writer.WriteVarUInt64(OwnerId);
     }
 
     public static PeriodRow Read(ref ByteReader reader)
     {
-        var name = Encoding.ASCII.GetString(reader.Raw(reader.Byte()));
-        var begin = ReadDay(ref reader);
-        var (start, keptFrom, last) = ((long)reader.UInt64(), (long)reader.UInt64(), (long)reader.UInt64());
-        var row = new PeriodRow(name, begin, start, keptFrom, last, ReadDay(ref reader), (long)reader.UInt64())
+        var name = Encoding.ASCII.GetString(reader.ReadBytes(reader.ReadByte()));
+        var periodStart = ReadDate(ref reader);
+        var (start, firstRetainedId, last) = (
+            (long)reader.ReadUInt64(),
+            (long)reader.ReadUInt64(),
+            (long)reader.ReadUInt64()
+        );
+        var row = new PeriodRow(
+            name,
+            periodStart,
+            start,
+            firstRetainedId,
+            last,
+            ReadDate(ref reader),
+            (long)reader.ReadUInt64()
+        )
         {
-            Owner = reader.Var(),
+            OwnerId = reader.ReadVarUInt64(),
         };
         if (
             start < 0
             || last < start - 1
-            || keptFrom < start
-            || keptFrom - 1 > last
-            || row.ClosedMs is < 0 or > CommandCodec.MaxTimeMs
+            || firstRetainedId < start
+            || firstRetainedId - 1 > last
+            || row.ClosedAtMs is < 0 or > CommandCodec.MaxTimeMs
         )
         {
-            reader.Fail();
+            reader.MarkFailed();
         }
 
         return row;
     }
 
-    private static DateOnly ReadDay(ref ByteReader reader)
+    private static DateOnly ReadDate(ref ByteReader reader)
     {
-        var day = reader.UInt32();
+        var day = reader.ReadUInt32();
         if (day > DateOnly.MaxValue.DayNumber)
         {
-            reader.Fail();
+            reader.MarkFailed();
             return default;
         }
 
@@ -125,42 +137,42 @@ internal readonly record struct PeriodRow(
 /// <param name="Position">
 /// When it was voided in the order: an archive that was written before must not remove it.
 /// </param>
-internal readonly record struct VoidRow(
+internal readonly record struct VoidedNumberRow(
     string Name,
-    DateOnly Begin,
+    DateOnly PeriodStart,
     long Id,
     ulong Position,
     long TimeMs,
     string Reason,
-    ulong Owner
-) : IRecord
+    ulong OwnerId
+) : IStateRecord
 {
     public void WriteTo(ByteWriter writer)
     {
-        writer.Byte((byte)RecordKind.Void);
-        writer.Text(Name);
-        writer.Var((ulong)Begin.DayNumber);
-        writer.Var((ulong)Id);
-        writer.Var(Position);
-        writer.Var((ulong)TimeMs);
-        writer.Text(Reason);
-        writer.Var(Owner);
+        writer.WriteByte((byte)RecordKind.VoidedNumber);
+        writer.WriteString(Name);
+        writer.WriteVarUInt64((ulong)PeriodStart.DayNumber);
+        writer.WriteVarUInt64((ulong)Id);
+        writer.WriteVarUInt64(Position);
+        writer.WriteVarUInt64((ulong)TimeMs);
+        writer.WriteString(Reason);
+        writer.WriteVarUInt64(OwnerId);
     }
 
-    public static VoidRow Read(ref ByteReader reader) =>
+    public static VoidedNumberRow Read(ref ByteReader reader) =>
         new(
-            reader.Text(),
-            FormatRow.ReadDay(ref reader),
-            (long)reader.Var(),
-            reader.Var(),
-            (long)reader.Var(),
-            reader.Text(),
-            reader.Var()
+            reader.ReadString(),
+            FormatRow.ReadDate(ref reader),
+            (long)reader.ReadVarUInt64(),
+            reader.ReadVarUInt64(),
+            (long)reader.ReadVarUInt64(),
+            reader.ReadString(),
+            reader.ReadVarUInt64()
         );
 }
 
 /// <summary>What a number was given for, kept as the very bytes that are hashed and stand in the image.</summary>
-internal readonly ref struct NumberRow
+internal readonly ref struct IssuedNumberRow
 {
     /// <summary>Where in the order it was given.</summary>
     public ulong Position { get; private init; }
@@ -176,13 +188,13 @@ internal readonly ref struct NumberRow
     /// <summary>
     /// Whether it was given between a backup and its restore: the date only says how it is printed then.
     /// </summary>
-    public bool IsForgotten => TimeMs == 0;
+    public bool IsLostInRestore => TimeMs == 0;
 
     /// <summary>The user whose quota the number counts against, or 0.</summary>
-    public ulong Owner { get; private init; }
+    public ulong OwnerId { get; private init; }
 
     /// <summary>Empty when there was none.</summary>
-    public ReadOnlySpan<byte> Key { get; private init; }
+    public ReadOnlySpan<byte> IdempotencyKey { get; private init; }
 
     public static void Write(
         ByteWriter writer,
@@ -194,33 +206,33 @@ internal readonly ref struct NumberRow
     )
     {
         writer.Clear();
-        writer.Byte((byte)RecordKind.Number);
-        writer.Var(position);
-        writer.Var((ulong)date.DayNumber);
-        writer.Var((ulong)timeMs);
-        writer.Var(owner);
-        writer.Raw(key);
+        writer.WriteByte((byte)RecordKind.IssuedNumber);
+        writer.WriteVarUInt64(position);
+        writer.WriteVarUInt64((ulong)date.DayNumber);
+        writer.WriteVarUInt64((ulong)timeMs);
+        writer.WriteVarUInt64(owner);
+        writer.WriteBytes(key);
     }
 
-    public static NumberRow Read(ReadOnlySpan<byte> record)
+    public static IssuedNumberRow Read(ReadOnlySpan<byte> record)
     {
         TryRead(record, out var row);
         return row;
     }
 
-    public static bool TryRead(ReadOnlySpan<byte> record, out NumberRow row)
+    public static bool TryRead(ReadOnlySpan<byte> record, out IssuedNumberRow row)
     {
         var reader = new ByteReader(record[1..]);
-        row = new NumberRow
+        row = new IssuedNumberRow
         {
-            Position = reader.Var(),
-            Date = FormatRow.ReadDay(ref reader),
-            TimeMs = (long)reader.Var(),
-            Owner = reader.Var(),
-            Key = reader.Raw(reader.Remaining),
+            Position = reader.ReadVarUInt64(),
+            Date = FormatRow.ReadDate(ref reader),
+            TimeMs = (long)reader.ReadVarUInt64(),
+            OwnerId = reader.ReadVarUInt64(),
+            IdempotencyKey = reader.ReadBytes(reader.Remaining),
         };
-        return !reader.Failed
+        return !reader.HasFailed
             && row.TimeMs is >= 0 and <= CommandCodec.MaxTimeMs
-            && (row.Key.IsEmpty || RequestKey.IsValid(row.Key));
+            && (row.IdempotencyKey.IsEmpty || IdempotencyKeyRules.IsValid(row.IdempotencyKey));
     }
 }

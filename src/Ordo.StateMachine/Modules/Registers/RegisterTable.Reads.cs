@@ -9,81 +9,84 @@ namespace Ordo.StateMachine;
 public sealed partial class RegisterTable
 {
     /// <summary>Describes the register of a sequence; null when it has none.</summary>
-    public RegisterView? Describe(string name) =>
+    public RegisterDescription? Describe(string name) =>
         _sequences.Find(name)?.Register is { } register
-            ? new RegisterView(
+            ? new RegisterDescription(
                 register.Row.Rule,
                 register.Row.IsChronological,
                 [
                     .. register.Formats.Select(format =>
-                        (format.From == default ? "" : register.Row.Rule.NameOf(format.From), format.Format)
+                        (
+                            format.FromPeriod == default ? "" : register.Row.Rule.GetPeriodName(format.FromPeriod),
+                            format.Format
+                        )
                     ),
                 ],
-                [.. register.Periods.Select(period => Describe(register, period))]
+                [.. register.Periods.Select(period => DescribePeriod(register, period))]
             )
             : null;
 
     /// <summary>Reads some of the numbers that a question is for, as they were at one position. Without a page, the
     /// status says why.</summary>
-    /// <param name="from">
+    /// <param name="cursor">
     /// Where the page before ended; the default for the first one, which decides about the position.
     /// </param>
     /// <param name="limit">The most numbers to look at: a page may be empty, and not the last one.</param>
-    public (CommandStatus Status, RegisterPage? Page) Read(
+    public (CommandStatus Status, RegisterPage? Page) ReadPage(
         string name,
         RegisterQuery query,
-        RegisterPlace from,
+        RegisterCursor cursor,
         ulong position,
         int limit
     )
     {
         if (_sequences.Find(name) is not { Register: { } register })
         {
-            return (_sequences.Find(name) is null ? CommandStatus.NotFound : CommandStatus.NoRegister, null);
+            return (_sequences.Find(name) is null ? CommandStatus.NotFound : CommandStatus.RegisterNotFound, null);
         }
 
-        if (query.Period.Length > 0 && !register.Row.Rule.TryRead(query.Period, out _))
+        if (query.Period.Length > 0 && !register.Row.Rule.TryParsePeriodName(query.Period, out _))
         {
-            return (CommandStatus.NoPeriod, null);
+            return (CommandStatus.PeriodNotFound, null);
         }
 
-        var archived = register.Archived;
+        var archivedCount = register.ArchivedCount;
         if (query.Number.Length > 0)
         {
-            var status = register.Find(query.Number, out var only, out var sought);
-            return status == CommandStatus.Ok && only!.TryFind(sought, out var found)
+            var status = register.FindNumber(query.Number, out var numberPeriod, out var numberId);
+            return status == CommandStatus.Ok && numberPeriod!.TryFindNumber(numberId, out var found)
                 ? (
                     status,
                     new RegisterPage(
-                        [ViewOf(register, only, sought, found, ulong.MaxValue)],
-                        new RegisterPlace(DateOnly.MaxValue, long.MaxValue, position, archived)
+                        [DescribeNumber(register, numberPeriod, numberId, found, ulong.MaxValue)],
+                        new RegisterCursor(DateOnly.MaxValue, long.MaxValue, position, archivedCount)
                     )
                 )
                 : (status, null);
         }
 
-        if (from.Position > 0 && from.Archived != archived)
+        if (cursor.Position > 0 && cursor.ArchivedCount != archivedCount)
         {
             return (CommandStatus.RegisterChanged, null); // Some of what was to come has gone.
         }
 
-        var numbers = new List<NumberView>();
-        var asOf = from.Position == 0 ? position : from.Position;
+        var numbers = new List<NumberDescription>();
+        var asOf = cursor.Position == 0 ? position : cursor.Position;
         foreach (
             var period in register.Periods.Where(period =>
-                period.Row.Begin >= from.Period
-                && (query.Period.Length == 0 || register.Row.Rule.NameOf(period.Row.Begin) == query.Period)
+                period.Row.PeriodStart >= cursor.Period
+                && (query.Period.Length == 0 || register.Row.Rule.GetPeriodName(period.Row.PeriodStart) == query.Period)
             )
         )
         {
             var id = Math.Max(
-                Math.Max(period.Row.KeptFrom, query.FromId),
-                period.Row.Begin == from.Period ? from.Id : 0
+                Math.Max(period.Row.FirstRetainedId, query.FromId),
+                period.Row.PeriodStart == cursor.Period ? cursor.Id : 0
             );
             for (
                 ;
-                id <= Math.Min(period.Row.Last, query.ToId)
-                    && period.TryFind(id, out var number)
+                id <= Math.Min(period.Row.LastId, query.ToId)
+                    && period.TryFindNumber(id, out var number)
                     && number.Position <= asOf;
                 id++
             )
@@ -92,58 +95,64 @@ public sealed partial class RegisterTable
                 {
                     return (
                         CommandStatus.Ok,
-                        new RegisterPage(numbers, new RegisterPlace(period.Row.Begin, id, asOf, archived))
+                        new RegisterPage(numbers, new RegisterCursor(period.Row.PeriodStart, id, asOf, archivedCount))
                     );
                 }
 
-                if (query.IsFor(number.IsForgotten ? default : number.Date))
+                if (query.MatchesDate(number.IsLostInRestore ? default : number.Date))
                 {
-                    numbers.Add(ViewOf(register, period, id, number, asOf));
+                    numbers.Add(DescribeNumber(register, period, id, number, asOf));
                 }
             }
         }
 
         return (
             CommandStatus.Ok,
-            new RegisterPage(numbers, new RegisterPlace(DateOnly.MaxValue, long.MaxValue, asOf, archived))
+            new RegisterPage(numbers, new RegisterCursor(DateOnly.MaxValue, long.MaxValue, asOf, archivedCount))
         );
     }
 
-    private static PeriodView Describe(Register register, Period period)
+    private static PeriodDescription DescribePeriod(Register register, Period period)
     {
         var row = period.Row;
-        return new PeriodView(
-            register.Row.Rule.NameOf(row.Begin),
-            row.Start,
-            row.Last,
-            row.Last < row.Start
+        return new PeriodDescription(
+            register.Row.Rule.GetPeriodName(row.PeriodStart),
+            row.StartId,
+            row.LastId,
+            row.LastId < row.StartId
                 ? null
                 : (
-                    period.TryFind(row.Last, out var last)
-                        ? register.FormOf(last.Date)
-                        : register.FormOf(row.LastDate == default ? row.Begin : row.LastDate)
-                ).TextOf(row.Last),
-            row.KeptFrom,
-            period.Voids.Count,
-            row.ClosedMs
+                    period.TryFindNumber(row.LastId, out var last)
+                        ? register.GetTemplate(last.Date)
+                        : register.GetTemplate(row.LastDate == default ? row.PeriodStart : row.LastDate)
+                ).Format(row.LastId),
+            row.FirstRetainedId,
+            period.VoidedNumbers.Count,
+            row.ClosedAtMs
         );
     }
 
-    private static NumberView ViewOf(Register register, Period period, long id, in NumberRow number, ulong asOf)
+    private static NumberDescription DescribeNumber(
+        Register register,
+        Period period,
+        long id,
+        in IssuedNumberRow number,
+        ulong asOf
+    )
     {
-        var mark =
-            period.PlaceOfVoid(id) is >= 0 and var place && period.Voids[place].Position <= asOf
-                ? period.Voids[place]
+        var voidRow =
+            period.FindVoidedIndex(id) is >= 0 and var index && period.VoidedNumbers[index].Position <= asOf
+                ? period.VoidedNumbers[index]
                 : default;
-        return new NumberView(
-            register.Row.Rule.NameOf(period.Row.Begin),
+        return new NumberDescription(
+            register.Row.Rule.GetPeriodName(period.Row.PeriodStart),
             id,
-            register.FormOf(number.Date).TextOf(id),
-            number.IsForgotten ? null : number.Date,
+            register.GetTemplate(number.Date).Format(id),
+            number.IsLostInRestore ? null : number.Date,
             number.TimeMs,
-            Encoding.ASCII.GetString(number.Key),
-            mark.TimeMs,
-            mark.Reason
+            Encoding.ASCII.GetString(number.IdempotencyKey),
+            voidRow.TimeMs,
+            voidRow.Reason
         );
     }
 }
@@ -152,26 +161,26 @@ public sealed partial class RegisterTable
 /// <param name="Formats">The formats, each with the name of the period from which on it counts; the first one counts
 /// from the beginning.</param>
 /// <param name="Periods">The earliest first.</param>
-public sealed record RegisterView(
+public sealed record RegisterDescription(
     PeriodRule Rule,
     bool IsChronological,
     IReadOnlyList<(string From, string Format)> Formats,
-    IReadOnlyList<PeriodView> Periods
+    IReadOnlyList<PeriodDescription> Periods
 );
 
 /// <summary>One period.</summary>
-/// <param name="LastText">The number given last, as it is printed; null when none was.</param>
-/// <param name="KeptFrom">Numbers below this one are archived.</param>
-/// <param name="Voids">How many of the others are void.</param>
-/// <param name="ClosedMs">When it was closed, in unix milliseconds; 0 while it is open.</param>
-public sealed record PeriodView(
+/// <param name="LastFormattedNumber">The number given last, as it is printed; null when none was.</param>
+/// <param name="FirstRetainedId">Numbers below this one are archived.</param>
+/// <param name="VoidedCount">How many of the others are void.</param>
+/// <param name="ClosedAtMs">When it was closed, in unix milliseconds; 0 while it is open.</param>
+public sealed record PeriodDescription(
     string Name,
-    long Start,
-    long Last,
-    string? LastText,
-    long KeptFrom,
-    int Voids,
-    long ClosedMs
+    long StartId,
+    long LastId,
+    string? LastFormattedNumber,
+    long FirstRetainedId,
+    int VoidedCount,
+    long ClosedAtMs
 );
 
 /// <summary>One number, and what became of it.</summary>
@@ -179,18 +188,18 @@ public sealed record PeriodView(
 /// <param name="TimeMs">
 /// When it was given, by the clock of a member, in unix milliseconds; 0 where that is forgotten.
 /// </param>
-/// <param name="Key">Empty when there was none.</param>
-/// <param name="VoidedMs">When it was voided; 0 when it was not.</param>
-/// <param name="Reason">Why; null when it was not voided.</param>
-public sealed record NumberView(
+/// <param name="IdempotencyKey">Empty when there was none.</param>
+/// <param name="VoidedAtMs">When it was voided; 0 when it was not.</param>
+/// <param name="VoidReason">Why; null when it was not voided.</param>
+public sealed record NumberDescription(
     string Period,
     long Id,
     string Text,
     DateOnly? Date,
     long TimeMs,
-    string Key,
-    long VoidedMs,
-    string? Reason
+    string IdempotencyKey,
+    long VoidedAtMs,
+    string? VoidReason
 );
 
 /// <summary>
@@ -206,18 +215,18 @@ public sealed record RegisterQuery(
     string Number = ""
 )
 {
-    internal bool IsFor(DateOnly date) =>
+    internal bool MatchesDate(DateOnly date) =>
         (FromDate is not { } from || date >= from) && (ToDate is not { } to || (date <= to && date != default));
 }
 
 /// <summary>Some numbers of a register, and where the next ones begin.</summary>
-public sealed record RegisterPage(IReadOnlyList<NumberView> Numbers, RegisterPlace Next)
+public sealed record RegisterPage(IReadOnlyList<NumberDescription> Numbers, RegisterCursor Next)
 {
-    public bool IsLast => Next.Period == DateOnly.MaxValue;
+    public bool IsLastPage => Next.Period == DateOnly.MaxValue;
 }
 
 /// <summary>Where to go on in a register, read as it was at a position.</summary>
-/// <param name="Archived">
+/// <param name="ArchivedCount">
 /// How many numbers had been archived then: a register from which some are removed cannot be read on.
 /// </param>
-public readonly record struct RegisterPlace(DateOnly Period, long Id, ulong Position, long Archived);
+public readonly record struct RegisterCursor(DateOnly Period, long Id, ulong Position, long ArchivedCount);

@@ -9,360 +9,427 @@ namespace Ordo.StateMachine;
 /// </summary>
 public sealed partial class RegisterTable : IStateFeature
 {
-    private static readonly Dictionary<string, long> Nowhere = [];
+    private static readonly Dictionary<string, long> NoPeriodStartIds = [];
 
-    private readonly ContentHash _content;
+    private readonly ContentHash _contentHash;
     private readonly StateLimits _limits;
     private readonly QuotaTable _quotas;
-    private readonly KeyStore _keys;
+    private readonly IdempotencyKeyStore _keys;
     private readonly SequenceTable _sequences;
-    private Register? _lastRegister;
-    private Period? _lastPeriod;
+    private Register? _lastLoadedRegister;
+    private Period? _lastLoadedPeriod;
 
     internal RegisterTable(
-        ContentHash content,
+        ContentHash contentHash,
         StateLimits limits,
         QuotaTable quotas,
-        KeyStore keys,
+        IdempotencyKeyStore keys,
         SequenceTable sequences
-    ) => (_content, _limits, _quotas, _keys, _sequences) = (content, limits, quotas, keys, sequences);
+    ) => (_contentHash, _limits, _quotas, _keys, _sequences) = (contentHash, limits, quotas, keys, sequences);
 
     /// <summary>How many numbers all registers hold that are not archived.</summary>
-    public int Count => (int)_quotas.UsageOf(Resource.Registers).Count;
+    public int NumberCount => (int)_quotas.GetUsage(QuotaResource.Registers).Count;
 
-    void IStateFeature.Sweep(long timeMs) { }
+    void IStateFeature.RemoveExpired(long timeMs) { }
 
-    CommandResult IStateFeature.Execute(in CommandView command, Moment now)
+    CommandResult IStateFeature.Execute(in EncodedCommand command, CommandContext context)
     {
-        var fields = command.Fields;
-        var clockMs = command.Head.ClockMs.GetValueOrDefault();
-        if (command.Kind == CommandKind.Issue)
+        var fields = command.FieldReader;
+        var wallClockMs = command.Header.WallClockMs.GetValueOrDefault();
+        if (command.Kind == CommandKind.IssueNumbers)
         {
-            return Issue(IssueRequest.Read(ref fields), clockMs, now);
+            return Issue(IssueCommandFields.Read(ref fields), wallClockMs, context);
         }
 
-        if (command.Kind == CommandKind.ReleaseNumbers)
+        if (command.Kind == CommandKind.ReleaseRegisterFence)
         {
-            return CommandResult.Of(Release(ReleaseCommand.ReadNumbers(ref fields), now));
+            return CommandResult.FromStatus(ReleaseFence(ReleaseFenceCommand.ReadWithNumbers(ref fields), context));
         }
 
-        var asked = RegisterCommand.Read(command.Kind, ref fields);
-        if (asked is CreateRegisterCommand create)
+        var request = RegisterCommand.Read(command.Kind, ref fields);
+        if (request is CreateRegisterCommand create)
         {
-            return Create(create, now);
+            return Create(create, context);
         }
 
-        return _sequences.Find(asked.Name) is not { } sequence ? CommandResult.Of(CommandStatus.NotFound)
-            : sequence.Register is not { } register ? CommandResult.Of(CommandStatus.NoRegister)
-            : asked switch
+        return _sequences.Find(request.Name) is not { } sequence ? CommandResult.FromStatus(CommandStatus.NotFound)
+            : sequence.Register is not { } register ? CommandResult.FromStatus(CommandStatus.RegisterNotFound)
+            : request switch
             {
-                SetFormatCommand set => SetFormat(register, set.Format, now),
-                VoidNumberCommand mark => Void(sequence, register, mark, now, clockMs),
-                ClosePeriodCommand close => Close(register, close, now, clockMs),
-                _ => Archive(register, (ArchiveCommand)asked),
+                SetFormatCommand set => SetFormat(register, set.Format, context),
+                VoidNumberCommand voidCommand => VoidNumber(sequence, register, voidCommand, context, wallClockMs),
+                ClosePeriodCommand close => ClosePeriod(register, close, context, wallClockMs),
+                _ => Archive(register, (ArchiveNumbersCommand)request),
             };
     }
 
     /// <summary>
     /// Gives the next numbers of the date's period, or what the key got before. A refused request changes nothing.
     /// </summary>
-    private CommandResult Issue(in IssueRequest request, long clockMs, Moment now)
+    private CommandResult Issue(in IssueCommandFields request, long wallClockMs, CommandContext context)
     {
         var sequence = _sequences.Find(request.Name);
-        if (sequence?.Register is { } known && TryFindKey(sequence, request.Key, now.TimeMs, out var earlier))
+        if (
+            sequence?.Register is { } existingRegister
+            && TryFindKey(sequence, request.IdempotencyKey, context.TimeMs, out var keyRecord)
+        )
         {
-            return GivenBefore(known, earlier, request.Count);
+            return CreateReplayedResult(existingRegister, keyRecord, request.Count);
         }
 
         if (sequence?.Register is not { } register)
         {
-            return _sequences.MayGive(request.Name, sequence, createIfMissing: false, out var refusal)
-                ? CommandResult.Of(CommandStatus.NoRegister)
-                : refusal;
+            return _sequences.CanIssue(request.Name, sequence, createIfMissing: false, out var rejection)
+                ? CommandResult.FromStatus(CommandStatus.RegisterNotFound)
+                : rejection;
         }
 
-        var begin = register.Row.Rule.BeginOf(request.Date);
-        var period = register.Find(begin);
-        var isClosed = period?.Row.ClosedMs > 0; // Reported first, because releasing a closed period would not help.
-        if (!isClosed && _sequences.Fences.Find(register.Row.Name, begin) is { IsActive: true } fence)
+        var periodStart = register.Row.Rule.GetPeriodStart(request.Date);
+        var period = register.FindPeriod(periodStart);
+        var isClosed = period?.Row.ClosedAtMs > 0; // Reported first, because releasing a closed period would not help.
+        if (!isClosed && _sequences.Fences.Find(register.Row.Name, periodStart) is { IsActive: true } fence)
         {
-            return CommandResult.Of(CommandStatus.Restored) with
+            return CommandResult.FromStatus(CommandStatus.FencedAfterRestore) with
             {
-                Last = register.LastOf(period),
-                KeyExpiresMs = fence.BackupMs,
-                Form = register.FormOf(request.Date),
+                LastValue = register.GetLastId(period),
+                KeyExpiresAtMs = fence.BackupTimeMs,
+                Template = register.GetTemplate(request.Date),
             };
         }
 
-        if (WhyNot(register.LastOf(period), period, request) is var status and not CommandStatus.Ok)
+        if (CheckCanIssue(register.GetLastId(period), period, request) is var status and not CommandStatus.Ok)
         {
-            return CommandResult.Of(status) with { KeyExpiresMs = period?.Row.ClosedMs ?? 0 };
+            return CommandResult.FromStatus(status) with { KeyExpiresAtMs = period?.Row.ClosedAtMs ?? 0 };
         }
 
-        var usage = Footprint.Numbers(request.Count, request.Key.Length);
+        var usage = MemoryFootprint.ForNumbers(request.Count, request.IdempotencyKey.Length);
         if (period is null)
         {
-            usage = usage.Plus(Footprint.Period(request.Name.Length));
+            usage = usage.Plus(MemoryFootprint.ForPeriod(request.Name.Length));
         }
 
-        if ((CheckQuota(usage, now) ?? _keys.CheckQuota(request.Key, now)) is { } full)
+        if ((CheckQuota(usage, context) ?? _keys.CheckQuota(request.IdempotencyKey, context)) is { } quotaRejection)
         {
-            return full;
+            return quotaRejection;
         }
 
-        period ??= register.Begin(begin, now);
+        period ??= register.OpenPeriod(periodStart, context);
         var date =
             register.Row.IsChronological && period.Row.LastDate > request.Date ? period.Row.LastDate : request.Date;
-        var first = period.Row.Last + 1;
-        register.Give(period, request.Count, date, now, clockMs, request.Key);
-        var expiresMs = request.Key.IsEmpty
+        var first = period.Row.LastId + 1;
+        register.IssueNumbers(period, request.Count, date, context, wallClockMs, request.IdempotencyKey);
+        var expiresAtMs = request.IdempotencyKey.IsEmpty
             ? 0
-            : _sequences.Keep(sequence, request.Key, new KeyedRequest(request.Count, date), first, now);
-        return Given(first, request.Count, expiresMs, period.FormOf(date, register.FormatOf(begin)));
+            : _sequences.StoreIdempotencyKey(
+                sequence,
+                request.IdempotencyKey,
+                new RequestFingerprint(request.Count, date),
+                first,
+                context
+            );
+        return CreateSuccessResult(
+            first,
+            request.Count,
+            expiresAtMs,
+            period.GetTemplate(date, register.GetFormat(periodStart))
+        );
     }
 
-    private static CommandStatus WhyNot(long last, Period? period, in IssueRequest request) =>
-        period?.Row.ClosedMs > 0 ? CommandStatus.PeriodClosed
-        : last >= long.MaxValue - request.Count ? CommandStatus.Exhausted // One stays free, so that there is a next one to speak of.
+    private static CommandStatus CheckCanIssue(long last, Period? period, in IssueCommandFields request) =>
+        period?.Row.ClosedAtMs > 0 ? CommandStatus.PeriodClosed
+        : last >= long.MaxValue - request.Count ? CommandStatus.SequenceExhausted // One stays free, so that there is a next one to speak of.
         : CommandStatus.Ok;
 
-    private CommandResult? CheckQuota(Usage more, Moment now) => _quotas.Check(Resource.Registers, now.User, more);
+    private CommandResult? CheckQuota(QuotaUsage additional, CommandContext context) =>
+        _quotas.CheckQuota(QuotaResource.Registers, context.User, additional);
 
-    private CommandResult Create(CreateRegisterCommand create, Moment now)
+    private CommandResult Create(CreateRegisterCommand create, CommandContext context)
     {
         var rule = create.Rule;
         if (_sequences.Find(create.Name) is { } sequence)
         {
             var row = sequence.Row;
-            var same =
+            var isSame =
                 sequence.Register is { } register
                 && register.Row.Rule == rule
                 && register.Row.IsChronological == create.IsChronological
                 && row.Start == create.Start
                 && register.Formats.Any(format => format.Format == create.Format)
-                && (create.Starts ?? Nowhere).All(start =>
-                    rule.TryRead(start.Key, out var begin) && register.Find(begin)?.Row.Start == start.Value
+                && (create.PeriodStartIds ?? NoPeriodStartIds).All(start =>
+                    rule.TryParsePeriodName(start.Key, out var periodStart)
+                    && register.FindPeriod(periodStart)?.Row.StartId == start.Value
                 )
                 && (create.KeyRetentionMs ?? row.KeyRetentionMs) == row.KeyRetentionMs;
-            return SequenceTable.Shown(same ? CommandStatus.Ok : CommandStatus.Differs, sequence.View) with
+            return SequenceTable.CreateSettingsResult(
+                isSame ? CommandStatus.Ok : CommandStatus.ConfigurationMismatch,
+                sequence.EffectiveState
+            ) with
             {
-                Existed = true,
+                AlreadyExisted = true,
             };
         }
 
-        if (!now.IsAdminOf(create.Name))
+        if (!context.IsAdminOf(create.Name))
         {
-            return CommandResult.Of(CommandStatus.Forbidden);
+            return CommandResult.FromStatus(CommandStatus.Forbidden);
         }
 
         var nameLength = create.Name.Length;
-        var periods = new Usage(0, (create.Starts?.Count ?? 0) * Footprint.Period(nameLength).Bytes);
-        var usage = Footprint.Register(nameLength).Plus(Footprint.Format(nameLength, create.Format.Length));
-        if ((_sequences.CheckQuota(nameLength, now) ?? CheckQuota(usage.Plus(periods), now)) is { } full)
+        var periods = new QuotaUsage(
+            0,
+            (create.PeriodStartIds?.Count ?? 0) * MemoryFootprint.ForPeriod(nameLength).Bytes
+        );
+        var usage = MemoryFootprint
+            .ForRegister(nameLength)
+            .Plus(MemoryFootprint.ForFormat(nameLength, create.Format.Length));
+        if (
+            (_sequences.CheckQuota(nameLength, context) ?? CheckQuota(usage.Plus(periods), context)) is
+            { } quotaRejection
+        )
         {
-            return full;
+            return quotaRejection;
         }
 
-        var retentionMs = create.KeyRetentionMs ?? RequestKey.DefaultRetentionMs;
-        var added = _sequences.Create(create.Name, create.Start, step: 1, retentionMs, now, out var removed);
-        var begun = Add(added, new RegisterRow(create.Name, rule, create.IsChronological));
-        begun.SetFormat(new FormatRow(create.Name, From: default, create.Format, now.Owner));
-        foreach (var (name, start) in create.Starts ?? Nowhere)
+        var retentionMs = create.KeyRetentionMs ?? IdempotencyKeyRules.DefaultRetentionMs;
+        var added = _sequences.Create(create.Name, create.Start, step: 1, retentionMs, context, out var removedNextId);
+        var newRegister = AddRegister(added, new RegisterRow(create.Name, rule, create.IsChronological));
+        newRegister.SetFormat(new FormatRow(create.Name, FromPeriod: default, create.Format, context.OwnerId));
+        foreach (var (name, start) in create.PeriodStartIds ?? NoPeriodStartIds)
         {
-            rule.TryRead(name, out var begin);
-            begun.Begin(begin, now, start);
+            rule.TryParsePeriodName(name, out var periodStart);
+            newRegister.OpenPeriod(periodStart, context, start);
         }
 
-        return SequenceTable.Shown(CommandStatus.Ok, added.View) with
+        return SequenceTable.CreateSettingsResult(CommandStatus.Ok, added.EffectiveState) with
         {
-            First = removed,
+            FirstValue = removedNextId,
         };
     }
 
-    private CommandResult SetFormat(Register register, string format, Moment now)
+    private CommandResult SetFormat(Register register, string format, CommandContext context)
     {
-        if (register.FormatOf(DateOnly.MaxValue).Text == format)
+        if (register.GetFormat(DateOnly.MaxValue).Text == format)
         {
-            return CommandResult.Of(CommandStatus.Ok);
+            return CommandResult.FromStatus(CommandStatus.Ok);
         }
 
-        if (NumberFormat.Check(format, register.Row.Rule) is not null)
+        if (NumberFormat.Validate(format, register.Row.Rule) is not null)
         {
-            return CommandResult.Of(CommandStatus.BadFormat);
+            return CommandResult.FromStatus(CommandStatus.InvalidFormat);
         }
 
-        if (register.Row.Rule.Kind == PeriodKind.None && register.NextFree != default)
+        if (register.Row.Rule.Kind == PeriodKind.None && register.NextUnusedPeriodStart != default)
         {
-            return CommandResult.Of(CommandStatus.FormatStays);
+            return CommandResult.FromStatus(CommandStatus.FormatImmutable);
         }
 
-        if (register.MayLookLike(format))
+        if (register.CanCollideWith(format))
         {
-            return CommandResult.Of(CommandStatus.FormatsClash);
+            return CommandResult.FromStatus(CommandStatus.FormatConflict);
         }
 
-        if (CheckQuota(Footprint.Format(register.Row.Name.Length, format.Length), now) is { } full)
+        if (
+            CheckQuota(MemoryFootprint.ForFormat(register.Row.Name.Length, format.Length), context) is
+            { } quotaRejection
+        )
         {
-            return full;
+            return quotaRejection;
         }
 
-        register.SetFormat(new FormatRow(register.Row.Name, register.NextFree, format, now.Owner));
-        return CommandResult.Of(CommandStatus.Ok);
+        register.SetFormat(new FormatRow(register.Row.Name, register.NextUnusedPeriodStart, format, context.OwnerId));
+        return CommandResult.FromStatus(CommandStatus.Ok);
     }
 
-    private CommandResult Void(Sequence sequence, Register register, VoidNumberCommand mark, Moment now, long clockMs)
+    private CommandResult VoidNumber(
+        Sequence sequence,
+        Register register,
+        VoidNumberCommand voidCommand,
+        CommandContext context,
+        long wallClockMs
+    )
     {
-        var status = register.Find(mark.Number, out var period, out var id);
+        var status = register.FindNumber(voidCommand.Number, out var period, out var id);
         if (status != CommandStatus.Ok)
         {
-            return CommandResult.Of(status);
+            return CommandResult.FromStatus(status);
         }
 
-        period!.TryFind(id, out var number);
-        var form = register.FormOf(number.Date);
-        if (period.PlaceOfVoid(id) is >= 0 and var place)
+        period!.TryFindNumber(id, out var number);
+        var template = register.GetTemplate(number.Date);
+        if (period.FindVoidedIndex(id) is >= 0 and var index)
         {
-            return Given(id, 1, period.Voids[place].TimeMs, form) with { Status = CommandStatus.NumberVoid };
-        }
-
-        if (CheckQuota(Footprint.Void(mark.Name.Length, mark.Reason.Length), now) is { } full)
-        {
-            return full;
-        }
-
-        if (TryFindKey(sequence, number.Key, now.TimeMs, out var record) && IsOf(record, register, period, id))
-        {
-            if (_keys.CheckQuota(number.Key, now) is { } keysFull)
+            return CreateSuccessResult(id, 1, period.VoidedNumbers[index].TimeMs, template) with
             {
-                return keysFull;
+                Status = CommandStatus.NumberVoided,
+            };
+        }
+
+        if (
+            CheckQuota(MemoryFootprint.ForVoidedNumber(voidCommand.Name.Length, voidCommand.Reason.Length), context) is
+            { } quotaRejection
+        )
+        {
+            return quotaRejection;
+        }
+
+        if (
+            TryFindKey(sequence, number.IdempotencyKey, context.TimeMs, out var record)
+            && KeyCoversNumber(record, register, period, id)
+        )
+        {
+            if (_keys.CheckQuota(number.IdempotencyKey, context) is { } keyRejection)
+            {
+                return keyRejection;
             }
 
             // Whoever sends the key again must not make a document of it.
-            var (asked, first, _) = record.Read();
-            _sequences.Keep(sequence, number.Key, asked.Voided, first, now);
+            var (fingerprint, first, _) = record.Read();
+            _sequences.StoreIdempotencyKey(sequence, number.IdempotencyKey, fingerprint.AsVoided, first, context);
         }
 
-        register.Add(
+        register.AddVoidedNumber(
             period,
-            new VoidRow(sequence.Row.Name, period.Row.Begin, id, now.Position, clockMs, mark.Reason, now.Owner)
+            new VoidedNumberRow(
+                sequence.Row.Name,
+                period.Row.PeriodStart,
+                id,
+                context.Position,
+                wallClockMs,
+                voidCommand.Reason,
+                context.OwnerId
+            )
         );
-        register.SetLastDate(period);
-        return Given(id, 1, 0, form);
+        register.RecomputeLastDate(period);
+        return CreateSuccessResult(id, 1, 0, template);
     }
 
     /// <summary>Whether a key still stands for a number: it may have got another one after its time was over.</summary>
-    private static bool IsOf(KeyRecord key, Register register, Period period, long id)
+    private static bool KeyCoversNumber(IdempotencyRecord key, Register register, Period period, long id)
     {
         var (request, first, _) = key.Read();
-        return !request.IsVoid
+        return !request.IsVoided
             && id >= first
             && id < first + request.Count
-            && register.Row.Rule.BeginOf(request.Date) == period.Row.Begin;
+            && register.Row.Rule.GetPeriodStart(request.Date) == period.Row.PeriodStart;
     }
 
-    private CommandResult Close(Register register, ClosePeriodCommand close, Moment now, long clockMs)
+    private CommandResult ClosePeriod(
+        Register register,
+        ClosePeriodCommand close,
+        CommandContext context,
+        long wallClockMs
+    )
     {
-        if (!register.Row.Rule.TryRead(close.Period, out var begin))
+        if (!register.Row.Rule.TryParsePeriodName(close.Period, out var periodStart))
         {
-            return CommandResult.Of(CommandStatus.NoPeriod);
+            return CommandResult.FromStatus(CommandStatus.PeriodNotFound);
         }
 
-        var period = register.Find(begin);
-        if (period?.Row.ClosedMs > 0 != close.IsClosed)
+        var period = register.FindPeriod(periodStart);
+        if (period?.Row.ClosedAtMs > 0 != close.IsClosed)
         {
-            if (period is null && CheckQuota(Footprint.Period(close.Name.Length), now) is { } full)
+            if (
+                period is null
+                && CheckQuota(MemoryFootprint.ForPeriod(close.Name.Length), context) is { } quotaRejection
+            )
             {
-                return full;
+                return quotaRejection;
             }
 
-            register.SetClosed(period ?? register.Begin(begin, now), close.IsClosed ? Math.Max(clockMs, 1) : 0);
+            register.SetClosed(
+                period ?? register.OpenPeriod(periodStart, context),
+                close.IsClosed ? Math.Max(wallClockMs, 1) : 0
+            );
         }
 
-        return CommandResult.Of(CommandStatus.Ok);
+        return CommandResult.FromStatus(CommandStatus.Ok);
     }
 
     /// <summary>Removes the numbers that were archived, and gives how many; none when one was voided after the archive
     /// was written.</summary>
     /// <remarks>All at once, so that nobody has half of an archive: a full register takes some 50 ms.</remarks>
-    private static CommandResult Archive(Register register, ArchiveCommand archive)
+    private static CommandResult Archive(Register register, ArchiveNumbersCommand archive)
     {
-        var begin = default(DateOnly);
-        if (archive.Period.Length > 0 && !register.Row.Rule.TryRead(archive.Period, out begin))
+        var periodStart = default(DateOnly);
+        if (archive.Period.Length > 0 && !register.Row.Rule.TryParsePeriodName(archive.Period, out periodStart))
         {
-            return CommandResult.Of(CommandStatus.NoPeriod);
+            return CommandResult.FromStatus(CommandStatus.PeriodNotFound);
         }
 
         var periods =
             archive.Period.Length == 0 ? register.Periods
-            : register.Find(begin) is { } one ? [one]
+            : register.FindPeriod(periodStart) is { } onlyPeriod ? [onlyPeriod]
             : [];
         if (
             periods.Any(period =>
-                period.Voids.Exists(mark =>
-                    mark.Position > archive.Position
-                    && period.TryFind(mark.Id, out var number)
+                period.VoidedNumbers.Exists(voidRow =>
+                    voidRow.Position > archive.Position
+                    && period.TryFindNumber(voidRow.Id, out var number)
                     && number.Position <= archive.Position
                 )
             )
         )
         {
-            return CommandResult.Of(CommandStatus.RegisterChanged);
+            return CommandResult.FromStatus(CommandStatus.RegisterChanged);
         }
 
-        var removed = periods.Sum(period => register.Archive(period, archive.Position));
-        return CommandResult.Of(CommandStatus.Ok) with { Last = removed };
+        var archivedCount = periods.Sum(period => register.Archive(period, archive.Position));
+        return CommandResult.FromStatus(CommandStatus.Ok) with { LastValue = archivedCount };
     }
 
     /// <summary>
     /// Lets a sequence of a restored cluster go on, above the numbers that are in use. A refusal changes nothing.
     /// </summary>
-    internal CommandStatus Release(ReleaseCommand release, Moment now) =>
+    internal CommandStatus ReleaseFence(ReleaseFenceCommand release, CommandContext context) =>
         _sequences.Find(release.Name) is not { } sequence ? CommandStatus.NotFound
-        : _sequences.IsFenceTableFullFor(release.Name) ? CommandStatus.SequencesFull
-        : sequence.Register is { } register ? GoAbove(register, release.Numbers, now)
-        : CommandStatus.NoRegister;
+        : _sequences.IsFenceTableFullFor(release.Name) ? CommandStatus.SequenceQuotaExceeded
+        : sequence.Register is { } register ? ResumeAfterNumbers(register, release.LastUsedNumbers, context)
+        : CommandStatus.RegisterNotFound;
 
     /// <summary>Has periods go on above these numbers. Those that a restored cluster has forgotten get a line without
     /// date and key.</summary>
     /// <remarks>Only the periods of these numbers are released. A closed period stays closed.</remarks>
-    internal CommandStatus GoAbove(Register register, IReadOnlyList<string> numbers, Moment now)
+    internal CommandStatus ResumeAfterNumbers(Register register, IReadOnlyList<string> numbers, CommandContext context)
     {
-        var above = new Dictionary<DateOnly, (DateOnly Date, long Id)>();
+        var lastUsedByPeriod = new Dictionary<DateOnly, (DateOnly Date, long Id)>();
         foreach (var number in numbers)
         {
-            if (!register.TryRead(number, out var date, out var id) || id == long.MaxValue)
+            if (!register.TryParseNumber(number, out var date, out var id) || id == long.MaxValue)
             {
-                return CommandStatus.NoNumber;
+                return CommandStatus.NumberNotFound;
             }
 
-            var begin = register.Row.Rule.BeginOf(date);
-            above[begin] = above.GetValueOrDefault(begin) is var before && before.Id > id ? before : (date, id);
+            var periodStart = register.Row.Rule.GetPeriodStart(date);
+            lastUsedByPeriod[periodStart] =
+                lastUsedByPeriod.GetValueOrDefault(periodStart) is var previous && previous.Id > id
+                    ? previous
+                    : (date, id);
         }
 
         // Where all is archived, so are they: else a sequence that has given very many since could never go on.
-        var missing = above.ToDictionary(
-            each => each.Key,
-            each =>
-                register.Find(each.Key) is { } period
+        var missing = lastUsedByPeriod.ToDictionary(
+            entry => entry.Key,
+            entry =>
+                register.FindPeriod(entry.Key) is { } period
                 && period.Numbers.Count == 0
-                && period.Row.KeptFrom > period.Row.Start
+                && period.Row.FirstRetainedId > period.Row.StartId
                     ? 0
-                    : Math.Max(0m, each.Value.Id - (decimal)register.LastOf(register.Find(each.Key)))
+                    : Math.Max(0m, entry.Value.Id - (decimal)register.GetLastId(register.FindPeriod(entry.Key)))
         );
         var missingCount = (long)Math.Min(missing.Values.Sum(), int.MaxValue);
-        var newPeriods = above.Keys.Count(begin => register.Find(begin) is null);
-        var periods = new Usage(0, newPeriods * Footprint.Period(register.Row.Name.Length).Bytes);
-        if (CheckQuota(Footprint.Numbers(missingCount, keyLength: 0).Plus(periods), now) is not null)
+        var newPeriods = lastUsedByPeriod.Keys.Count(periodStart => register.FindPeriod(periodStart) is null);
+        var periods = new QuotaUsage(0, newPeriods * MemoryFootprint.ForPeriod(register.Row.Name.Length).Bytes);
+        if (CheckQuota(MemoryFootprint.ForNumbers(missingCount, keyLength: 0).Plus(periods), context) is not null)
         {
-            return CommandStatus.RegistersFull;
+            return CommandStatus.RegisterQuotaExceeded;
         }
 
-        foreach (var (begin, (date, id)) in above)
+        foreach (var (periodStart, (date, id)) in lastUsedByPeriod)
         {
-            var period = register.Find(begin) ?? register.Begin(begin, now);
-            register.Give(period, (int)missing[begin], date, now, timeMs: 0, key: default);
+            var period = register.FindPeriod(periodStart) ?? register.OpenPeriod(periodStart, context);
+            register.IssueNumbers(period, (int)missing[periodStart], date, context, timeMs: 0, key: default);
             register.SkipTo(period, id);
-            _sequences.Fences.ReleasePeriod(register.Row.Name, begin);
+            _sequences.Fences.ReleasePeriod(register.Row.Name, periodStart);
         }
 
         return CommandStatus.Ok;
@@ -371,52 +438,57 @@ public sealed partial class RegisterTable : IStateFeature
     /// <summary>
     /// What a session's request got; refused when a number of it was voided since, as whoever still asks would use it.
     /// </summary>
-    internal CommandResult UnlessVoid(string name, in CommandResult answer)
+    internal CommandResult RejectIfVoided(string name, in CommandResult result)
     {
-        var (first, last) = (answer.First, answer.Last);
+        var (first, last) = (result.FirstValue, result.LastValue);
         return
-            answer is { Status: CommandStatus.Ok, Form: { } form }
+            result is { Status: CommandStatus.Ok, Template: { } template }
             && _sequences.Find(name)?.Register is { } register
             && register
-                .Find(register.Row.Rule.BeginOf(form.Date))
-                ?.Voids.Exists(mark => mark.Id >= first && mark.Id <= last) == true
-            ? answer with
+                .FindPeriod(register.Row.Rule.GetPeriodStart(template.Date))
+                ?.VoidedNumbers.Exists(voidRow => voidRow.Id >= first && voidRow.Id <= last) == true
+            ? result with
             {
-                Status = CommandStatus.NumberVoid,
+                Status = CommandStatus.NumberVoided,
             }
-            : answer;
+            : result;
     }
 
     /// <summary>
     /// What a request got before; a number that is void by now is told to nobody, as he would use it.
     /// </summary>
-    private static CommandResult GivenBefore(Register register, KeyRecord known, int count)
+    private static CommandResult CreateReplayedResult(Register register, IdempotencyRecord keyRecord, int count)
     {
-        var (request, first, expiresMs) = known.Read();
+        var (request, first, expiresAtMs) = keyRecord.Read();
         return request.Count != count
-            ? CommandResult.Of(CommandStatus.KeyReused) with
+            ? CommandResult.FromStatus(CommandStatus.IdempotencyKeyReused) with
             {
-                KeyExpiresMs = expiresMs,
+                KeyExpiresAtMs = expiresAtMs,
             }
-            : Given(first, count, expiresMs, register.FormOf(request.Date)) with
+            : CreateSuccessResult(first, count, expiresAtMs, register.GetTemplate(request.Date)) with
             {
-                KeyRepeated = true,
-                Status = request.IsVoid ? CommandStatus.NumberVoid : CommandStatus.Ok,
+                IsReplayedByKey = true,
+                Status = request.IsVoided ? CommandStatus.NumberVoided : CommandStatus.Ok,
             };
     }
 
-    private static CommandResult Given(long first, int count, long expiresMs, PrintedForm form) =>
+    private static CommandResult CreateSuccessResult(
+        long first,
+        int count,
+        long expiresAtMs,
+        NumberTemplate template
+    ) =>
         new()
         {
             Status = CommandStatus.Ok,
-            First = first,
-            Last = first + count - 1,
+            FirstValue = first,
+            LastValue = first + count - 1,
             Step = 1,
-            KeyExpiresMs = expiresMs,
-            Form = form,
+            KeyExpiresAtMs = expiresAtMs,
+            Template = template,
         };
 
-    private static bool TryFindKey(Sequence sequence, ReadOnlySpan<byte> key, long timeMs, out KeyRecord record)
+    private static bool TryFindKey(Sequence sequence, ReadOnlySpan<byte> key, long timeMs, out IdempotencyRecord record)
     {
         record = default;
         return !key.IsEmpty && sequence.Keys is { } keys && keys.TryFind(key, timeMs, out record);

@@ -27,39 +27,44 @@ public enum FenceState : byte
 /// The first day of a period. Null for a sequence without a register, and for all other periods of a register.
 /// </param>
 /// <param name="State">Whether numbers may be issued.</param>
-/// <param name="BackupMs">
+/// <param name="BackupTimeMs">
 /// The cluster time of the backup after which numbers are unknown, in Unix milliseconds. 0 once released.
 /// </param>
-public readonly record struct Fence(string Name, DateOnly? Period, FenceState State, long BackupMs) : IRecord
+public readonly record struct Fence(string Name, DateOnly? Period, FenceState State, long BackupTimeMs) : IStateRecord
 {
     /// <summary>Whether requests for new numbers are rejected.</summary>
     public bool IsActive => State != FenceState.Released;
 
-    void IRecord.WriteTo(ByteWriter writer)
+    void IStateRecord.WriteTo(ByteWriter writer)
     {
-        writer.Byte((byte)RecordKind.Fence);
-        writer.Text(Name);
-        writer.Bool(Period.HasValue);
-        writer.Var((ulong)Period.GetValueOrDefault().DayNumber);
-        writer.Byte((byte)State);
-        writer.Var((ulong)BackupMs);
+        writer.WriteByte((byte)RecordKind.Fence);
+        writer.WriteString(Name);
+        writer.WriteBool(Period.HasValue);
+        writer.WriteVarUInt64((ulong)Period.GetValueOrDefault().DayNumber);
+        writer.WriteByte((byte)State);
+        writer.WriteVarUInt64((ulong)BackupTimeMs);
     }
 
     internal static Fence Read(ref ByteReader reader)
     {
-        var name = reader.Text();
-        var hasPeriod = reader.Bool();
-        var day = FormatRow.ReadDay(ref reader);
-        var fence = new Fence(name, hasPeriod ? day : null, (FenceState)reader.Byte(), (long)reader.Var());
-        var isValidScope = name.Length == 0 ? !hasPeriod : SequenceName.Check(name) is null;
+        var name = reader.ReadString();
+        var hasPeriod = reader.ReadBool();
+        var day = FormatRow.ReadDate(ref reader);
+        var fence = new Fence(
+            name,
+            hasPeriod ? day : null,
+            (FenceState)reader.ReadByte(),
+            (long)reader.ReadVarUInt64()
+        );
+        var isValidScope = name.Length == 0 ? !hasPeriod : SequenceName.Validate(name) is null;
         if (
             !isValidScope
             || (!hasPeriod && day != default)
             || fence.State > FenceState.Inherited
-            || fence.BackupMs is < 0 or > CommandCodec.MaxTimeMs
+            || fence.BackupTimeMs is < 0 or > CommandCodec.MaxTimeMs
         )
         {
-            reader.Fail();
+            reader.MarkFailed();
         }
 
         return fence;

@@ -14,21 +14,22 @@ namespace Ordo.StateMachine;
 /// <para>A released entry is stored only as an exception to an active fence on the next level. The table is thus empty
 /// in a cluster that was never restored, and becomes empty again when everything is released.</para>
 /// </remarks>
-internal sealed class FenceTable(ContentHash content)
+internal sealed class FenceTable(ContentHash contentHash)
 {
-    private const string OtherNames = "";
+    private const string DefaultFenceName = "";
 
-    private readonly Dictionary<string, Fence> _names = [];
-    private readonly Dictionary<string, Dictionary<DateOnly, Fence>> _periods = [];
+    private readonly Dictionary<string, Fence> _nameFences = [];
+    private readonly Dictionary<string, Dictionary<DateOnly, Fence>> _periodFences = [];
     private Fence? _lastLoaded;
 
-    public bool IsEmpty => _names.Count == 0 && _periods.Count == 0;
+    public bool IsEmpty => _nameFences.Count == 0 && _periodFences.Count == 0;
 
     /// <summary>The number of sequence names that have an entry.</summary>
-    public int NameCount => _names.Count;
+    public int NameCount => _nameFences.Count;
 
     /// <summary>All entries, in no particular order.</summary>
-    public IEnumerable<Fence> All => _names.Values.Concat(_periods.Values.SelectMany(periods => periods.Values));
+    public IEnumerable<Fence> All =>
+        _nameFences.Values.Concat(_periodFences.Values.SelectMany(periods => periods.Values));
 
     /// <summary>
     /// Returns the entry that decides for a sequence or a period. Without one, the result is released.
@@ -36,41 +37,41 @@ internal sealed class FenceTable(ContentHash content)
     public Fence Find(string name, DateOnly? period = null)
     {
         if (
-            period is { } begin
-            && _periods.TryGetValue(name, out var periods)
-            && periods.TryGetValue(begin, out var own)
+            period is { } periodStart
+            && _periodFences.TryGetValue(name, out var periods)
+            && periods.TryGetValue(periodStart, out var periodFence)
         )
         {
-            return own;
+            return periodFence;
         }
 
-        return _names.TryGetValue(name, out var fence) ? fence : _names.GetValueOrDefault(OtherNames);
+        return _nameFences.TryGetValue(name, out var fence) ? fence : _nameFences.GetValueOrDefault(DefaultFenceName);
     }
 
     /// <summary>Whether a name has an entry of its own.</summary>
-    public bool Contains(string name) => _names.ContainsKey(name);
+    public bool Contains(string name) => _nameFences.ContainsKey(name);
 
     /// <summary>Whether a sequence or any of its periods has an inherited fence.</summary>
-    public bool HasInherited(string name) =>
-        PeriodsOf(name).Append(Find(name)).Any(fence => fence.State == FenceState.Inherited);
+    public bool HasInheritedFence(string name) =>
+        GetPeriodFences(name).Append(Find(name)).Any(fence => fence.State == FenceState.Inherited);
 
     /// <summary>Fences a name until its last number is stated.</summary>
-    public void RequireLastNumber(string name, long backupMs) =>
-        Put(new Fence(name, Period: null, FenceState.Inherited, backupMs));
+    public void RequireLastNumber(string name, long backupTimeMs) =>
+        Put(new Fence(name, Period: null, FenceState.Inherited, backupTimeMs));
 
     /// <summary>Fences everything, as a restore does.</summary>
-    /// <param name="known">The sequence names and periods that the backup knows.</param>
-    /// <param name="backupMs">The cluster time of the backup.</param>
-    public void FenceAll(IEnumerable<(string Name, DateOnly? Period)> known, long backupMs)
+    /// <param name="knownScopes">The sequence names and periods that the backup knows.</param>
+    /// <param name="backupTimeMs">The cluster time of the backup.</param>
+    public void FenceAll(IEnumerable<(string Name, DateOnly? Period)> knownScopes, long backupTimeMs)
     {
         // The list is complete before the first change, because each entry depends on the levels above it.
-        var fences = known
+        var fences = knownScopes
             .Concat(All.Select(fence => (fence.Name, fence.Period)))
-            .Append((Name: OtherNames, Period: null))
+            .Append((Name: DefaultFenceName, Period: null))
             .Select(scope =>
                 Find(scope.Name, scope.Period) is { IsActive: true } earlier
-                    ? new Fence(scope.Name, scope.Period, FenceState.Inherited, earlier.BackupMs)
-                    : new Fence(scope.Name, scope.Period, FenceState.Fenced, backupMs)
+                    ? new Fence(scope.Name, scope.Period, FenceState.Inherited, earlier.BackupTimeMs)
+                    : new Fence(scope.Name, scope.Period, FenceState.Fenced, backupTimeMs)
             )
             .ToList();
         fences.ForEach(Put);
@@ -79,10 +80,10 @@ internal sealed class FenceTable(ContentHash content)
     /// <summary>Releases one period. The other periods of its register stay as they are.</summary>
     public void ReleasePeriod(string name, DateOnly period)
     {
-        if (Find(name) is { IsActive: true } others)
+        if (Find(name) is { IsActive: true } nameFence)
         {
             // The register is now known to have been in use, so allowing new names must no longer release it.
-            Put(others with { Name = name });
+            Put(nameFence with { Name = name });
         }
 
         Release(name, period);
@@ -91,7 +92,7 @@ internal sealed class FenceTable(ContentHash content)
     /// <summary>Releases a sequence and all of its periods.</summary>
     public void ReleaseSequence(string name)
     {
-        PeriodsOf(name).ForEach(Remove);
+        GetPeriodFences(name).ForEach(Remove);
         Release(name, period: null);
     }
 
@@ -99,13 +100,13 @@ internal sealed class FenceTable(ContentHash content)
     public void AllowNewPeriods(string name)
     {
         Release(name, period: null);
-        RemoveRedundant(PeriodsOf(name));
+        RemoveRedundant(GetPeriodFences(name));
     }
 
     /// <summary>Releases the names that have no entry.</summary>
     public void AllowNewNames()
     {
-        Release(OtherNames, period: null);
+        Release(DefaultFenceName, period: null);
         RemoveRedundant([.. All]);
     }
 
@@ -114,7 +115,7 @@ internal sealed class FenceTable(ContentHash content)
     {
         foreach (var fence in All.Where(fence => fence.State == FenceState.Fenced).ToList())
         {
-            Put(fence with { State = FenceState.Released, BackupMs = 0 });
+            Put(fence with { State = FenceState.Released, BackupTimeMs = 0 });
         }
 
         RemoveRedundant([.. All]);
@@ -124,7 +125,7 @@ internal sealed class FenceTable(ContentHash content)
     /// <remarks>The entries of its periods are dropped, because the name may return with another period rule.</remarks>
     public void OnSequenceRemoved(string name)
     {
-        var periods = PeriodsOf(name);
+        var periods = GetPeriodFences(name);
         if (periods.Count == 0)
         {
             return;
@@ -134,17 +135,19 @@ internal sealed class FenceTable(ContentHash content)
         periods.ForEach(Remove);
         if (active.Count > 0)
         {
-            Put(new Fence(name, Period: null, active.Max(fence => fence.State), active.Min(fence => fence.BackupMs)));
+            Put(
+                new Fence(name, Period: null, active.Max(fence => fence.State), active.Min(fence => fence.BackupTimeMs))
+            );
         }
     }
 
-    public IImagePart? Capture() => IsEmpty ? null : new Image([.. All]);
+    public ISnapshotSection? Capture() => IsEmpty ? null : new SnapshotSection([.. All]);
 
     /// <summary>Loads an entry from a snapshot. Returns false if it is malformed or out of order.</summary>
     public bool TryLoad(ref ByteReader fields)
     {
         var fence = Fence.Read(ref fields);
-        if (fields.Failed || (_lastLoaded is { } last && Fence.Compare(last, fence) >= 0))
+        if (fields.HasFailed || (_lastLoaded is { } last && Fence.Compare(last, fence) >= 0))
         {
             return false;
         }
@@ -154,12 +157,12 @@ internal sealed class FenceTable(ContentHash content)
         return true;
     }
 
-    private List<Fence> PeriodsOf(string name) =>
-        _periods.TryGetValue(name, out var periods) ? [.. periods.Values] : [];
+    private List<Fence> GetPeriodFences(string name) =>
+        _periodFences.TryGetValue(name, out var periods) ? [.. periods.Values] : [];
 
     private void Release(string name, DateOnly? period)
     {
-        var released = new Fence(name, period, FenceState.Released, BackupMs: 0);
+        var released = new Fence(name, period, FenceState.Released, BackupTimeMs: 0);
         Put(released);
         RemoveRedundant([released]);
     }
@@ -169,7 +172,7 @@ internal sealed class FenceTable(ContentHash content)
     {
         foreach (var fence in candidates)
         {
-            var nextLevel = Find(fence.Period is null ? OtherNames : fence.Name);
+            var nextLevel = Find(fence.Period is null ? DefaultFenceName : fence.Name);
             if (!fence.IsActive && !nextLevel.IsActive)
             {
                 Remove(fence);
@@ -180,51 +183,51 @@ internal sealed class FenceTable(ContentHash content)
     private void Put(Fence fence)
     {
         Remove(fence);
-        content.Add(fence);
-        if (fence.Period is not { } begin)
+        contentHash.Add(fence);
+        if (fence.Period is not { } periodStart)
         {
-            _names.Add(fence.Name, fence);
+            _nameFences.Add(fence.Name, fence);
             return;
         }
 
-        if (!_periods.TryGetValue(fence.Name, out var periods))
+        if (!_periodFences.TryGetValue(fence.Name, out var periods))
         {
-            _periods[fence.Name] = periods = [];
+            _periodFences[fence.Name] = periods = [];
         }
 
-        periods.Add(begin, fence);
+        periods.Add(periodStart, fence);
     }
 
     /// <summary>Removes the entry with the name and period of <paramref name="scope"/>, if there is one.</summary>
     private void Remove(Fence scope)
     {
-        if (scope.Period is not { } begin)
+        if (scope.Period is not { } periodStart)
         {
-            if (_names.Remove(scope.Name, out var removed))
+            if (_nameFences.Remove(scope.Name, out var removed))
             {
-                content.Remove(removed);
+                contentHash.Remove(removed);
             }
         }
-        else if (_periods.TryGetValue(scope.Name, out var periods) && periods.Remove(begin, out var removed))
+        else if (_periodFences.TryGetValue(scope.Name, out var periods) && periods.Remove(periodStart, out var removed))
         {
-            content.Remove(removed);
+            contentHash.Remove(removed);
             if (periods.Count == 0)
             {
-                _periods.Remove(scope.Name);
+                _periodFences.Remove(scope.Name);
             }
         }
     }
 
-    private sealed class Image(Fence[] fences) : IImagePart
+    private sealed class SnapshotSection(Fence[] fences) : ISnapshotSection
     {
         public RecordKind Kind => RecordKind.Fence;
 
-        public void WriteTo(ImageWriter writer)
+        public void WriteTo(StateSnapshotWriter writer)
         {
             Array.Sort(fences, Fence.Compare);
             foreach (var fence in fences)
             {
-                writer.Record(fence);
+                writer.WriteRecord(fence);
             }
         }
     }

@@ -5,19 +5,26 @@ namespace Ordo.StateMachine;
 /// <summary>
 /// Takes the next ids of a sequence, all or none. With a key the same request is executed once (PROMISES 14).
 /// </summary>
-public sealed record NextCommand(string Name, int Count = 1, bool CreateIfMissing = true, string? Key = null) : Command
+public sealed record NextIdsCommand(
+    string Name,
+    int Count = 1,
+    bool CreateIfMissing = true,
+    string? IdempotencyKey = null
+) : Command
 {
-    internal override CommandKind Kind => CommandKind.Next;
+    internal override CommandKind Kind => CommandKind.NextIds;
 
-    public override string? Check() =>
-        SequenceName.Check(Name) ?? SequenceRules.CheckCount(Count) ?? (Key is null ? null : RequestKey.Check(Key));
+    public override string? Validate() =>
+        SequenceName.Validate(Name)
+        ?? SequenceRules.ValidateCount(Count)
+        ?? (IdempotencyKey is null ? null : IdempotencyKeyRules.Validate(IdempotencyKey));
 
     internal override void WriteFields(ByteWriter writer)
     {
-        writer.Text(Name);
-        writer.Var((ulong)Count);
-        writer.Bool(CreateIfMissing);
-        writer.Text(Key ?? "");
+        writer.WriteString(Name);
+        writer.WriteVarUInt64((ulong)Count);
+        writer.WriteBool(CreateIfMissing);
+        writer.WriteString(IdempotencyKey ?? "");
     }
 }
 
@@ -29,18 +36,18 @@ public sealed record CreateSequenceCommand(string Name, long Start = 1, long Ste
 {
     internal override CommandKind Kind => CommandKind.CreateSequence;
 
-    public override string? Check() =>
-        SequenceName.Check(Name)
-        ?? SequenceRules.CheckStart(Start)
-        ?? SequenceRules.CheckStep(Step)
-        ?? (KeyRetentionMs is { } retention ? RequestKey.CheckRetention(retention) : null);
+    public override string? Validate() =>
+        SequenceName.Validate(Name)
+        ?? SequenceRules.ValidateStart(Start)
+        ?? SequenceRules.ValidateStep(Step)
+        ?? (KeyRetentionMs is { } retention ? IdempotencyKeyRules.ValidateRetention(retention) : null);
 
     internal override void WriteFields(ByteWriter writer)
     {
-        writer.Text(Name);
-        writer.Var((ulong)Start);
-        writer.Var((ulong)Step);
-        writer.Var((ulong)(KeyRetentionMs ?? 0));
+        writer.WriteString(Name);
+        writer.WriteVarUInt64((ulong)Start);
+        writer.WriteVarUInt64((ulong)Step);
+        writer.WriteVarUInt64((ulong)(KeyRetentionMs ?? 0));
     }
 }
 
@@ -51,12 +58,13 @@ public sealed record SetKeyRetentionCommand(string Name, long KeyRetentionMs) : 
 {
     internal override CommandKind Kind => CommandKind.SetKeyRetention;
 
-    public override string? Check() => SequenceName.Check(Name) ?? RequestKey.CheckRetention(KeyRetentionMs);
+    public override string? Validate() =>
+        SequenceName.Validate(Name) ?? IdempotencyKeyRules.ValidateRetention(KeyRetentionMs);
 
     internal override void WriteFields(ByteWriter writer)
     {
-        writer.Text(Name);
-        writer.Var((ulong)KeyRetentionMs);
+        writer.WriteString(Name);
+        writer.WriteVarUInt64((ulong)KeyRetentionMs);
     }
 }
 
@@ -67,7 +75,7 @@ public sealed record RemoveSequenceCommand(string Name) : Command
 {
     internal override CommandKind Kind => CommandKind.RemoveSequence;
 
-    public override string? Check() => SequenceName.Check(Name);
+    public override string? Validate() => SequenceName.Validate(Name);
 
-    internal override void WriteFields(ByteWriter writer) => writer.Text(Name);
+    internal override void WriteFields(ByteWriter writer) => writer.WriteString(Name);
 }

@@ -15,55 +15,55 @@ public sealed partial class SequenceTable
         [.. Fences.All.Where(fence => fence.IsActive).Order(Comparer<Fence>.Create(Fence.Compare))];
 
     /// <summary>Fences every sequence and period, including those that this state does not know.</summary>
-    internal void FenceAll(long backupMs)
+    internal void FenceAll(long backupTimeMs)
     {
-        var known = new List<(string Name, DateOnly? Period)>();
-        foreach (var name in _removed.Names)
+        var knownScopes = new List<(string Name, DateOnly? Period)>();
+        foreach (var name in _tombstones.Names)
         {
-            known.Add((name, null));
+            knownScopes.Add((name, null));
         }
 
         foreach (var sequence in _byName.All)
         {
-            known.Add((sequence.Row.Name, null));
+            knownScopes.Add((sequence.Row.Name, null));
             foreach (var period in sequence.Register?.Periods ?? [])
             {
-                known.Add((sequence.Row.Name, period.Row.Begin));
+                knownScopes.Add((sequence.Row.Name, period.Row.PeriodStart));
             }
         }
 
-        Fences.FenceAll(known, backupMs);
+        Fences.FenceAll(knownScopes, backupTimeMs);
     }
 
     /// <summary>Executes a release that has no printed numbers. A rejected release changes nothing.</summary>
-    internal CommandStatus Release(ReleaseCommand release, Moment now)
+    internal CommandStatus ReleaseFence(ReleaseFenceCommand release, CommandContext context)
     {
         if (release.Name.Length == 0)
         {
             return ReleaseAll(release);
         }
 
-        if (release.NeverUsed && HasIssued(release.Name))
+        if (release.NeverUsed && HasIssuedNumbers(release.Name))
         {
-            return CommandStatus.Differs;
+            return CommandStatus.ConfigurationMismatch;
         }
 
-        var coversOnlyLatestRestore = release is { Above: 0, AllowNew: false, NeverUsed: false };
-        if (coversOnlyLatestRestore && Fences.HasInherited(release.Name))
+        var coversOnlyLatestRestore = release is { LastUsedId: 0, AllowNew: false, NeverUsed: false };
+        if (coversOnlyLatestRestore && Fences.HasInheritedFence(release.Name))
         {
-            return CommandStatus.Restored;
+            return CommandStatus.FencedAfterRestore;
         }
 
         if (IsFenceTableFullFor(release.Name))
         {
-            return CommandStatus.SequencesFull;
+            return CommandStatus.SequenceQuotaExceeded;
         }
 
         return Find(release.Name) switch
         {
-            null => ReleaseMissing(release, now),
-            { Register: { } register } => ReleaseRegister(register, release, now),
-            var sequence => ReleasePlain(sequence, release),
+            null => ReleaseMissingSequence(release, context),
+            { Register: { } register } => ReleaseRegister(register, release, context),
+            var sequence => ReleasePlainSequence(sequence, release),
         };
     }
 
@@ -76,15 +76,15 @@ public sealed partial class SequenceTable
         Fences.Find(name).IsActive && !Fences.Contains(name) && Fences.NameCount > 2 * _limits.MaxSequences;
 
     /// <summary>Whether this state shows that a name has issued a number.</summary>
-    private bool HasIssued(string name) =>
+    private bool HasIssuedNumbers(string name) =>
         Find(name) switch
         {
-            null => _removed.TryFind(name, out var removed) && removed.NextId > 1,
-            { Register: { } register } => register.Periods.Any(period => period.Row.Last >= period.Row.Start),
-            var sequence => sequence.Row.Last >= sequence.Row.Start,
+            null => _tombstones.TryFind(name, out var tombstone) && tombstone.NextId > 1,
+            { Register: { } register } => register.Periods.Any(period => period.Row.LastId >= period.Row.StartId),
+            var sequence => sequence.Row.LastId >= sequence.Row.Start,
         };
 
-    private CommandStatus ReleaseAll(ReleaseCommand release)
+    private CommandStatus ReleaseAll(ReleaseFenceCommand release)
     {
         if (release.AllowNew)
         {
@@ -92,7 +92,7 @@ public sealed partial class SequenceTable
             return CommandStatus.Ok;
         }
 
-        if (release.Advance == 0)
+        if (release.SkipCount == 0)
         {
             Fences.ReleaseLatestRestore();
             return CommandStatus.Ok;
@@ -106,54 +106,58 @@ public sealed partial class SequenceTable
                 && Fences.Find(sequence.Row.Name).State == FenceState.Fenced
             )
             .ToList();
-        if (!sequences.TrueForAll(sequence => sequence.Row.TryLeaveOut(release.Advance, out _)))
+        if (!sequences.TrueForAll(sequence => sequence.Row.TrySkip(release.SkipCount, out _)))
         {
-            return CommandStatus.Exhausted;
+            return CommandStatus.SequenceExhausted;
         }
 
-        sequences.ForEach(sequence => ReleasePlain(sequence, release));
+        sequences.ForEach(sequence => ReleasePlainSequence(sequence, release));
         return CommandStatus.Ok;
     }
 
-    private CommandStatus ReleasePlain(Sequence sequence, ReleaseCommand release)
+    private CommandStatus ReleasePlainSequence(Sequence sequence, ReleaseFenceCommand release)
     {
         if (release.AllowNew)
         {
-            return CommandStatus.NoRegister;
+            return CommandStatus.RegisterNotFound;
         }
 
         // A repeated release must not skip IDs again. A last ID still counts, because the first may have been too low.
-        if (release.Above == 0 && !Fences.Find(sequence.Row.Name).IsActive)
+        if (release.LastUsedId == 0 && !Fences.Find(sequence.Row.Name).IsActive)
         {
             return CommandStatus.Ok;
         }
 
         var row = sequence.Row;
-        var fits =
-            release.Above > 0
-                ? row.TryGoAbove(release.Above, out var next)
-                : row.TryLeaveOut(release.Advance, out next);
-        if (!fits)
+        var succeeded =
+            release.LastUsedId > 0
+                ? row.TrySkipPast(release.LastUsedId, out var next)
+                : row.TrySkip(release.SkipCount, out next);
+        if (!succeeded)
         {
-            return CommandStatus.Exhausted;
+            return CommandStatus.SequenceExhausted;
         }
 
-        _content.Replace(ref sequence.Row, next);
+        _contentHash.Replace(ref sequence.Row, next);
         Fences.ReleaseSequence(row.Name);
         return CommandStatus.Ok;
     }
 
-    private CommandStatus ReleaseRegister(Register register, ReleaseCommand release, Moment now)
+    private CommandStatus ReleaseRegister(Register register, ReleaseFenceCommand release, CommandContext context)
     {
-        if (release.Above > 0)
+        if (release.LastUsedId > 0)
         {
             // A printed number may consist of digits only.
-            return Registers.GoAbove(register, [release.Above.ToString(CultureInfo.InvariantCulture)], now);
+            return Registers.ResumeAfterNumbers(
+                register,
+                [release.LastUsedId.ToString(CultureInfo.InvariantCulture)],
+                context
+            );
         }
 
-        if (release.Advance > 0)
+        if (release.SkipCount > 0)
         {
-            return CommandStatus.NoNumber; // A register accounts for every number, so it cannot skip any.
+            return CommandStatus.NumberNotFound; // A register accounts for every number, so it cannot skip any.
         }
 
         if (release.AllowNew)
@@ -169,43 +173,49 @@ public sealed partial class SequenceTable
     }
 
     /// <summary>Releases a name that has no sequence: the backup does not know it, or knows it as removed.</summary>
-    private CommandStatus ReleaseMissing(ReleaseCommand release, Moment now)
+    private CommandStatus ReleaseMissingSequence(ReleaseFenceCommand release, CommandContext context)
     {
         var name = release.Name;
-        if (release.AllowNew || release.Advance > 0)
+        if (release.AllowNew || release.SkipCount > 0)
         {
             return CommandStatus.NotFound;
         }
 
-        if (release.Above == long.MaxValue)
+        if (release.LastUsedId == long.MaxValue)
         {
-            return CommandStatus.Exhausted;
+            return CommandStatus.SequenceExhausted;
         }
 
         // A removal in the backup stays in force, unless the last ID proves that the sequence was created again.
         // Without a sequence there is nowhere to record the ID, so the name must stay fenced.
-        if (release.Above > 0 && _removed.TryFind(name, out var removed) && release.Above < removed.NextId)
+        if (
+            release.LastUsedId > 0
+            && _tombstones.TryFind(name, out var tombstone)
+            && release.LastUsedId < tombstone.NextId
+        )
         {
-            var agreesWithBackup = release.Above == removed.NextId - 1;
+            var agreesWithBackup = release.LastUsedId == tombstone.NextId - 1;
             return agreesWithBackup ? CommandStatus.Ok : CommandStatus.NotFound;
         }
 
-        if (release.Above > 0)
+        if (release.LastUsedId > 0)
         {
-            if (CheckQuota(name.Length, now) is not null)
+            if (CheckQuota(name.Length, context) is not null)
             {
-                return CommandStatus.SequencesFull;
+                return CommandStatus.SequenceQuotaExceeded;
             }
 
             // It gets the settings of a sequence that its first request created.
-            var sequence = Create(name, start: 1, step: 1, RequestKey.DefaultRetentionMs, now, out _);
-            var assumedAfterMs = Fences.Find(name) is { IsActive: true } fence ? Math.Max(fence.BackupMs, 1) : 0;
-            _content.Replace(
+            var sequence = Create(name, start: 1, step: 1, IdempotencyKeyRules.DefaultRetentionMs, context, out _);
+            var assumedSettingsBackupMs = Fences.Find(name) is { IsActive: true } fence
+                ? Math.Max(fence.BackupTimeMs, 1)
+                : 0;
+            _contentHash.Replace(
                 ref sequence.Row,
                 sequence.Row with
                 {
-                    Last = release.Above,
-                    AssumedAfterMs = assumedAfterMs,
+                    LastId = release.LastUsedId,
+                    AssumedSettingsBackupMs = assumedSettingsBackupMs,
                 }
             );
         }

@@ -10,34 +10,42 @@ namespace Ordo.StateMachine;
 /// <summary>All sequences, and what each command does to them.</summary>
 public sealed partial class SequenceTable : IStateFeature
 {
-    private readonly Names<Sequence> _byName = new();
+    private readonly NameIndex<Sequence> _byName = new();
     private readonly ByteWriter _scratch = new();
-    private readonly ContentHash _content;
+    private readonly ContentHash _contentHash;
     private readonly StateLimits _limits;
     private readonly QuotaTable _quotas;
-    private readonly KeyStore _keys;
-    private readonly RemovedNames _removed = new();
+    private readonly IdempotencyKeyStore _keys;
+    private readonly SequenceTombstones _tombstones = new();
     private Sequence? _lastLoaded;
 
-    internal SequenceTable(ContentHash content, StateLimits limits, QuotaTable quotas, KeyStore keys) =>
-        (_content, _limits, _quotas, _keys, Fences) = (content, limits, quotas, keys, new FenceTable(content));
+    internal SequenceTable(ContentHash contentHash, StateLimits limits, QuotaTable quotas, IdempotencyKeyStore keys) =>
+        (_contentHash, _limits, _quotas, _keys, Fences) = (
+            contentHash,
+            limits,
+            quotas,
+            keys,
+            new FenceTable(contentHash)
+        );
 
     public int Count => _byName.Count;
 
     internal RegisterTable Registers { get; set; } = null!; // Which knows this table, too.
 
-    void IStateFeature.Sweep(long timeMs) { }
+    void IStateFeature.RemoveExpired(long timeMs) { }
 
-    CommandResult IStateFeature.Execute(in CommandView command, Moment now)
+    CommandResult IStateFeature.Execute(in EncodedCommand command, CommandContext context)
     {
-        var fields = command.Fields;
-        var request = SequenceRequest.Read(command.Kind, ref fields);
+        var fields = command.FieldReader;
+        var request = SequenceCommandFields.Read(command.Kind, ref fields);
         return command.Kind switch
         {
-            CommandKind.Next => Next(request, now),
-            CommandKind.CreateSequence => Create(request, now),
-            CommandKind.RemoveSequence => Remove(request, now),
-            CommandKind.Release => CommandResult.Of(Release((ReleaseCommand)request.ToCommand(command.Kind), now)),
+            CommandKind.NextIds => AllocateIds(request, context),
+            CommandKind.CreateSequence => Create(request, context),
+            CommandKind.RemoveSequence => Remove(request, context),
+            CommandKind.ReleaseFence => CommandResult.FromStatus(
+                ReleaseFence((ReleaseFenceCommand)request.ToCommand(command.Kind), context)
+            ),
             _ => SetKeyRetention(request),
         };
     }
@@ -45,203 +53,235 @@ public sealed partial class SequenceTable : IStateFeature
     /// <summary>
     /// Gives the next ids, or what the key got before. Refusals come first, so that a refused command changes nothing.
     /// </summary>
-    private CommandResult Next(in SequenceRequest request, Moment now)
+    private CommandResult AllocateIds(in SequenceCommandFields request, CommandContext context)
     {
         var sequence = _byName.Find(request.Name);
-        var keyed = !request.Key.IsEmpty;
+        var hasKey = !request.IdempotencyKey.IsEmpty;
         if (
-            keyed
+            hasKey
             && sequence is { Register: null, Keys: { } keys }
-            && keys.TryFind(request.Key, now.TimeMs, out var known)
+            && keys.TryFind(request.IdempotencyKey, context.TimeMs, out var keyRecord)
         )
         {
-            return AnswerAgain(sequence.Row, known, request);
+            return ReplayOrRejectKey(sequence.Row, keyRecord, request);
         }
 
         if (sequence?.Register is not null)
         {
-            return CommandResult.Of(CommandStatus.DateMissing);
+            return CommandResult.FromStatus(CommandStatus.DateRequired);
         }
 
-        if (!MayGive(request.Name, sequence, request.CreateIfMissing, out var refusal))
+        if (!CanIssue(request.Name, sequence, request.CreateIfMissing, out var rejection))
         {
-            return refusal;
+            return rejection;
         }
 
-        if (_keys.CheckQuota(request.Key, now) is { } keysFull)
+        if (_keys.CheckQuota(request.IdempotencyKey, context) is { } keyRejection)
         {
-            return keysFull;
+            return keyRejection;
         }
 
-        if (sequence is null && CheckQuota(request.Name.Length, now) is { } sequencesFull)
+        if (sequence is null && CheckQuota(request.Name.Length, context) is { } sequenceRejection)
         {
-            return sequencesFull;
+            return sequenceRejection;
         }
 
-        sequence ??= Create(Encoding.ASCII.GetString(request.Name), 1, 1, RequestKey.DefaultRetentionMs, now, out _);
+        sequence ??= Create(
+            Encoding.ASCII.GetString(request.Name),
+            1,
+            1,
+            IdempotencyKeyRules.DefaultRetentionMs,
+            context,
+            out _
+        );
         if (!sequence.Row.TryAdvance(request.Count, out var advanced))
         {
-            return CommandResult.Of(CommandStatus.Exhausted);
+            return CommandResult.FromStatus(CommandStatus.SequenceExhausted);
         }
 
-        var first = sequence.Row.Last + advanced.Step;
-        _content.Replace(ref sequence.Row, advanced);
-        var expiresMs = keyed
-            ? Keep(sequence, request.Key, new KeyedRequest(request.Count, request.CreateIfMissing), first, now)
+        var first = sequence.Row.LastId + advanced.Step;
+        _contentHash.Replace(ref sequence.Row, advanced);
+        var expiresAtMs = hasKey
+            ? StoreIdempotencyKey(
+                sequence,
+                request.IdempotencyKey,
+                new RequestFingerprint(request.Count, request.CreateIfMissing),
+                first,
+                context
+            )
             : 0;
-        return Given(advanced.Step, first, request.Count, expiresMs);
+        return CreateSuccessResult(advanced.Step, first, request.Count, expiresAtMs);
     }
 
     /// <summary>
     /// Whether a sequence gives ids, or is to be created for it: it may be unknown, removed, or wait after a restore.
     /// </summary>
-    internal bool MayGive(ReadOnlySpan<byte> name, Sequence? sequence, bool createIfMissing, out CommandResult refusal)
+    internal bool CanIssue(
+        ReadOnlySpan<byte> name,
+        Sequence? sequence,
+        bool createIfMissing,
+        out CommandResult rejection
+    )
     {
-        refusal = default;
+        rejection = default;
         if (
             sequence is null
             && createIfMissing
-            && _removed.Count > 0
-            && _removed.TryFind(Encoding.ASCII.GetString(name), out var removed)
+            && _tombstones.Count > 0
+            && _tombstones.TryFind(Encoding.ASCII.GetString(name), out var tombstone)
         )
         {
             // This precedes the fence, because a removed sequence must be created before its last ID can be stated.
-            refusal = CommandResult.Of(CommandStatus.Removed) with { First = removed.NextId };
+            rejection = CommandResult.FromStatus(CommandStatus.SequenceRemoved) with { FirstValue = tombstone.NextId };
         }
         else if (
             !Fences.IsEmpty
             && Fences.Find(sequence?.Row.Name ?? Encoding.ASCII.GetString(name)) is { IsActive: true } fence
         )
         {
-            refusal = CommandResult.Of(CommandStatus.Restored) with
+            rejection = CommandResult.FromStatus(CommandStatus.FencedAfterRestore) with
             {
-                First = sequence?.Row.NextId ?? 0,
-                KeyExpiresMs = fence.BackupMs,
+                FirstValue = sequence?.Row.NextId ?? 0,
+                KeyExpiresAtMs = fence.BackupTimeMs,
             };
         }
         else if (sequence is null && !createIfMissing)
         {
-            refusal = CommandResult.Of(CommandStatus.NotFound);
+            rejection = CommandResult.FromStatus(CommandStatus.NotFound);
         }
 
-        return refusal.Status == CommandStatus.None;
+        return rejection.Status == CommandStatus.None;
     }
 
     /// <summary>
     /// Creates a sequence, or finds it created just so. A retention that is not asked for may be any: it can be
     /// changed.
     /// </summary>
-    private CommandResult Create(in SequenceRequest request, Moment now)
+    private CommandResult Create(in SequenceCommandFields request, CommandContext context)
     {
-        var retentionMs = request.KeyRetentionMs == 0 ? RequestKey.DefaultRetentionMs : request.KeyRetentionMs;
+        var retentionMs = request.KeyRetentionMs == 0 ? IdempotencyKeyRules.DefaultRetentionMs : request.KeyRetentionMs;
         if (_byName.Find(request.Name) is { } sequence)
         {
             var row = sequence.Row;
-            var keepsKeysSo = row.KeyRetentionMs == retentionMs || request.KeyRetentionMs == 0;
-            var same =
-                row.Start == request.Start && row.Step == request.Step && keepsKeysSo && sequence.Register is null;
-            return Shown(same ? CommandStatus.Ok : CommandStatus.Differs, sequence.View) with
+            var retentionMatches = row.KeyRetentionMs == retentionMs || request.KeyRetentionMs == 0;
+            var isSame =
+                row.Start == request.Start && row.Step == request.Step && retentionMatches && sequence.Register is null;
+            return CreateSettingsResult(
+                isSame ? CommandStatus.Ok : CommandStatus.ConfigurationMismatch,
+                sequence.EffectiveState
+            ) with
             {
-                Existed = true,
-                Form = sequence.Register?.FormOf(PeriodRule.FirstDate),
+                AlreadyExisted = true,
+                Template = sequence.Register?.GetTemplate(PeriodRule.MinDate),
             };
         }
 
         var name = Encoding.ASCII.GetString(request.Name);
-        if (!now.IsAdminOf(name))
+        if (!context.IsAdminOf(name))
         {
-            return CommandResult.Of(CommandStatus.Forbidden);
+            return CommandResult.FromStatus(CommandStatus.Forbidden);
         }
 
-        if (CheckQuota(name.Length, now) is { } full)
+        if (CheckQuota(name.Length, context) is { } rejection)
         {
-            return full;
+            return rejection;
         }
 
         // This sequence does not continue where the backup ended, so skipping IDs must not release its name.
         if (Fences.Contains(name) && Fences.Find(name) is { State: FenceState.Fenced } fence)
         {
-            Fences.RequireLastNumber(name, fence.BackupMs);
+            Fences.RequireLastNumber(name, fence.BackupTimeMs);
         }
 
-        var added = Create(name, request.Start, request.Step, retentionMs, now, out var removed);
-        return Shown(CommandStatus.Ok, added.Row) with { First = removed };
+        var added = Create(name, request.Start, request.Step, retentionMs, context, out var removedNextId);
+        return CreateSettingsResult(CommandStatus.Ok, added.Row) with { FirstValue = removedNextId };
     }
 
     /// <summary>Returns the result that rejects a command, or null if another sequence fits the quota.</summary>
-    internal CommandResult? CheckQuota(int nameLength, Moment now) =>
-        _quotas.Check(Resource.Sequences, now.User, Footprint.Sequence(nameLength));
+    internal CommandResult? CheckQuota(int nameLength, CommandContext context) =>
+        _quotas.CheckQuota(QuotaResource.Sequences, context.User, MemoryFootprint.ForSequence(nameLength));
 
     /// <summary>Creates a sequence that does not exist. The caller has checked the quota.</summary>
-    /// <param name="removed">
+    /// <param name="removedNextId">
     /// With which id one of this name would have gone on that was removed; 0 when none was.
     /// </param>
-    internal Sequence Create(string name, long start, long step, long retentionMs, Moment now, out long removed)
+    internal Sequence Create(
+        string name,
+        long start,
+        long step,
+        long retentionMs,
+        CommandContext context,
+        out long removedNextId
+    )
     {
-        removed = 0;
-        if (_removed.TryForget(name, out var row))
+        removedNextId = 0;
+        if (_tombstones.TryRemove(name, out var row))
         {
-            _content.Remove(row);
-            removed = row.NextId;
+            _contentHash.Remove(row);
+            removedNextId = row.NextId;
         }
 
-        return Add(SequenceView.Fresh(name, start, step, retentionMs) with { Owner = now.Owner });
+        return Add(SequenceState.Create(name, start, step, retentionMs) with { OwnerId = context.OwnerId });
     }
 
-    private CommandResult SetKeyRetention(in SequenceRequest request)
+    private CommandResult SetKeyRetention(in SequenceCommandFields request)
     {
         if (_byName.Find(request.Name) is not { } sequence)
         {
-            return CommandResult.Of(CommandStatus.NotFound);
+            return CommandResult.FromStatus(CommandStatus.NotFound);
         }
 
-        _content.Replace(ref sequence.Row, sequence.Row with { KeyRetentionMs = request.KeyRetentionMs });
-        return Shown(CommandStatus.Ok, sequence.View);
+        _contentHash.Replace(ref sequence.Row, sequence.Row with { KeyRetentionMs = request.KeyRetentionMs });
+        return CreateSettingsResult(CommandStatus.Ok, sequence.EffectiveState);
     }
 
     /// <summary>Removes a sequence with its keys, and remembers its name.</summary>
-    private CommandResult Remove(in SequenceRequest request, Moment now)
+    private CommandResult Remove(in SequenceCommandFields request, CommandContext context)
     {
         if (_byName.Find(request.Name) is not { } sequence)
         {
-            return CommandResult.Of(CommandStatus.NotFound);
+            return CommandResult.FromStatus(CommandStatus.NotFound);
         }
 
-        if (sequence.Register?.Count > 0)
+        if (sequence.Register?.NumberCount > 0)
         {
-            return CommandResult.Of(CommandStatus.RegisterKept);
+            return CommandResult.FromStatus(CommandStatus.RegisterNotEmpty);
         }
 
         if (sequence.Keys is { } keys)
         {
-            _keys.Drop(keys);
+            _keys.RemoveTable(keys);
         }
 
-        var nextId = sequence.View.NextId;
-        sequence.Register?.Drop();
+        var nextId = sequence.EffectiveState.NextId;
+        sequence.Register?.OnRemoved();
         Fences.OnSequenceRemoved(sequence.Row.Name);
-        if (sequence.Row.AssumedAfterMs > 0)
+        if (sequence.Row.AssumedSettingsBackupMs > 0)
         {
             // The operator is probably correcting the settings, and the removal discards the last ID that was stated.
-            Fences.RequireLastNumber(sequence.Row.Name, sequence.Row.AssumedAfterMs);
+            Fences.RequireLastNumber(sequence.Row.Name, sequence.Row.AssumedSettingsBackupMs);
         }
 
-        _content.Remove(sequence.Row);
+        _contentHash.Remove(sequence.Row);
         _byName.Remove(sequence.Row.Name);
-        _quotas.Refund(Resource.Sequences, sequence.Row.Owner, Footprint.Sequence(sequence.Row.Name.Length));
-        Remember(new RemovedRow(now.Position, sequence.Row.Name, nextId, now.Owner));
-        return CommandResult.Of(CommandStatus.Ok);
+        _quotas.Refund(
+            QuotaResource.Sequences,
+            sequence.Row.OwnerId,
+            MemoryFootprint.ForSequence(sequence.Row.Name.Length)
+        );
+        TryAddTombstone(new TombstoneRow(context.Position, sequence.Row.Name, nextId, context.OwnerId));
+        return CommandResult.FromStatus(CommandStatus.Ok);
     }
 
-    public bool TryGet(string name, out SequenceView info)
+    public bool TryGet(string name, out SequenceState info)
     {
         var found = _byName.TryGet(name, out var sequence);
-        info = found ? sequence!.View : default;
+        info = found ? sequence!.EffectiveState : default;
         return found;
     }
 
     /// <summary>Reads what a key got. One that has expired by this ordered time is not found.</summary>
-    public bool TryGetKey(string name, string key, long timeMs, out KeyInfo info)
+    public bool TryGetKey(string name, string key, long timeMs, out IdempotencyKeyInfo info)
     {
         info = default;
         if (!TryFindKey(name, key, timeMs, out var sequence, out var record))
@@ -249,15 +289,15 @@ public sealed partial class SequenceTable : IStateFeature
             return false;
         }
 
-        var (request, first, expiresMs) = record.Read();
+        var (request, first, expiresAtMs) = record.Read();
         var step = sequence.Row.Step;
-        info = new KeyInfo(
+        info = new IdempotencyKeyInfo(
             first,
-            LastOf(step, first, request.Count),
+            ComputeLastId(step, first, request.Count),
             step,
-            expiresMs,
-            sequence.Register?.FormOf(request.Date),
-            request.IsVoid
+            expiresAtMs,
+            sequence.Register?.GetTemplate(request.Date),
+            request.IsVoided
         );
         return true;
     }
@@ -265,62 +305,67 @@ public sealed partial class SequenceTable : IStateFeature
     /// <summary>
     /// What this request got under its key. Whether the key had it from an earlier one is not known any more.
     /// </summary>
-    bool IStateFeature.TryFindAnswer(Command command, ulong digest, long timeMs, out CommandResult result)
+    bool IStateFeature.TryFindStoredResult(Command command, ulong digest, long timeMs, out CommandResult result)
     {
         result = default;
         if (
-            command is not NextCommand { Key: { } key } next
+            command is not NextIdsCommand { IdempotencyKey: { } key } next
             || !TryFindKey(next.Name, key, timeMs, out var sequence, out var record)
-            || record.Read().Request != new KeyedRequest(next.Count, next.CreateIfMissing)
+            || record.Read().Request != new RequestFingerprint(next.Count, next.CreateIfMissing)
         )
         {
             return false;
         }
 
-        result = GivenBefore(sequence.Row, record) with { KeyRepeated = false };
+        result = CreateReplayedResult(sequence.Row, record) with { IsReplayedByKey = false };
         return true;
     }
 
     /// <summary>
     /// Up to <paramref name="limit"/> sequences whose names come after <paramref name="after"/>, in ordinal order.
     /// </summary>
-    public IReadOnlyList<SequenceView> List(string after, int limit) =>
-        [.. _byName.After(after).Take(limit).Select(sequence => sequence.View)];
+    public IReadOnlyList<SequenceState> List(string after, int limit) =>
+        [.. _byName.EnumerateAfter(after).Take(limit).Select(sequence => sequence.EffectiveState)];
 
-    void IStateFeature.Capture(ICollection<IImagePart> parts)
+    void IStateFeature.Capture(ICollection<ISnapshotSection> sections)
     {
-        var rows = new SequencesImage.Row[_byName.Count];
-        var at = 0;
+        var rows = new SequencesSnapshotSection.Row[_byName.Count];
+        var index = 0;
         foreach (var sequence in _byName.All)
         {
-            rows[at++] = new SequencesImage.Row(sequence.Row, sequence.Keys?.Capture() ?? default);
+            rows[index++] = new SequencesSnapshotSection.Row(sequence.Row, sequence.Keys?.Capture() ?? default);
         }
 
-        parts.Add(new SequencesImage(rows));
-        if (_removed.Count > 0)
+        sections.Add(new SequencesSnapshotSection(rows));
+        if (_tombstones.Count > 0)
         {
-            parts.Add(_removed.Capture());
+            sections.Add(_tombstones.Capture());
         }
 
         if (Fences.Capture() is { } fences)
         {
-            parts.Add(fences);
+            sections.Add(fences);
         }
     }
 
-    bool? IStateFeature.TryLoad(RecordKind kind, ref ByteReader fields, ReadOnlySpan<byte> record, Moment now)
+    bool? IStateFeature.TryLoad(
+        RecordKind kind,
+        ref ByteReader fields,
+        ReadOnlySpan<byte> record,
+        CommandContext context
+    )
     {
         switch (kind)
         {
             case RecordKind.Sequence:
-                return SequenceView.Read(ref fields) is var sequence && !fields.Failed && TryLoad(sequence);
-            case RecordKind.Key:
-                fields.Raw(fields.Remaining);
+                return SequenceState.Read(ref fields) is var sequence && !fields.HasFailed && TryLoad(sequence);
+            case RecordKind.SequenceKey:
+                fields.ReadBytes(fields.Remaining);
                 return TryLoadKey(record);
-            case RecordKind.Removed:
-                return RemovedRow.Read(ref fields) is var removed
-                    && !fields.Failed
-                    && TryLoadRemoved(removed, now.Position);
+            case RecordKind.RemovedSequence:
+                return TombstoneRow.Read(ref fields) is var tombstone
+                    && !fields.HasFailed
+                    && TryLoadTombstone(tombstone, context.Position);
             case RecordKind.Fence:
                 return Fences.TryLoad(ref fields);
             default:
@@ -329,7 +374,7 @@ public sealed partial class SequenceTable : IStateFeature
     }
 
     /// <summary>Takes a sequence out of an image; false when it does not come in the order of names.</summary>
-    private bool TryLoad(in SequenceView row)
+    private bool TryLoad(in SequenceState row)
     {
         if (IsFull || (_lastLoaded is not null && string.CompareOrdinal(_lastLoaded.Row.Name, row.Name) >= 0))
         {
@@ -343,11 +388,11 @@ public sealed partial class SequenceTable : IStateFeature
     /// <summary>
     /// Takes a removed name out of an image, behind all sequences; false when there is no room or a sequence has it.
     /// </summary>
-    private bool TryLoadRemoved(in RemovedRow row, ulong position) =>
-        _byName.Count + _removed.Count < _limits.MaxSequences
+    private bool TryLoadTombstone(in TombstoneRow row, ulong position) =>
+        _byName.Count + _tombstones.Count < _limits.MaxSequences
         && row.Position <= position
         && !_byName.TryGet(row.Name, out _)
-        && Remember(row);
+        && TryAddTombstone(row);
 
     /// <summary>
     /// Takes a key of the sequence loaded last out of an image; false when it does not come in the order of expiry.
@@ -357,15 +402,15 @@ public sealed partial class SequenceTable : IStateFeature
         if (
             _lastLoaded is null
             || _keys.IsFull
-            || !KeyRecord.TryRead(bytes, out var record)
+            || !IdempotencyRecord.TryRead(bytes, out var record)
             || !record.Read().Request.IsValid
         )
         {
             return false;
         }
 
-        var keys = _lastLoaded.KeysForWriting();
-        if (keys.Count > 0 && keys.LastExpiryMs > record.ExpiresMs)
+        var keys = _lastLoaded.GetOrCreateKeys();
+        if (keys.Count > 0 && keys.LastExpiryMs > record.ExpiresAtMs)
         {
             return false;
         }
@@ -376,83 +421,107 @@ public sealed partial class SequenceTable : IStateFeature
 
     private bool IsFull => _byName.Count >= _limits.MaxSequences;
 
-    private static CommandResult AnswerAgain(in SequenceView row, KeyRecord known, in SequenceRequest request)
+    private static CommandResult ReplayOrRejectKey(
+        in SequenceState row,
+        IdempotencyRecord keyRecord,
+        in SequenceCommandFields request
+    )
     {
-        var (before, _, expiresMs) = known.Read();
-        return before == new KeyedRequest(request.Count, request.CreateIfMissing)
-            ? GivenBefore(row, known)
-            : CommandResult.Of(CommandStatus.KeyReused) with
+        var (fingerprint, _, expiresAtMs) = keyRecord.Read();
+        return fingerprint == new RequestFingerprint(request.Count, request.CreateIfMissing)
+            ? CreateReplayedResult(row, keyRecord)
+            : CommandResult.FromStatus(CommandStatus.IdempotencyKeyReused) with
             {
-                KeyExpiresMs = expiresMs,
+                KeyExpiresAtMs = expiresAtMs,
             };
     }
 
-    private static CommandResult GivenBefore(in SequenceView row, KeyRecord known)
+    private static CommandResult CreateReplayedResult(in SequenceState row, IdempotencyRecord keyRecord)
     {
-        var (request, first, expiresMs) = known.Read();
-        return Given(row.Step, first, request.Count, expiresMs) with { KeyRepeated = true };
+        var (request, first, expiresAtMs) = keyRecord.Read();
+        return CreateSuccessResult(row.Step, first, request.Count, expiresAtMs) with { IsReplayedByKey = true };
     }
 
-    private static CommandResult Given(long step, long first, int count, long keyExpiresMs) =>
+    private static CommandResult CreateSuccessResult(long step, long first, int count, long keyExpiresAtMs) =>
         new()
         {
             Status = CommandStatus.Ok,
-            First = first,
-            Last = LastOf(step, first, count),
+            FirstValue = first,
+            LastValue = ComputeLastId(step, first, count),
             Step = step,
-            KeyExpiresMs = keyExpiresMs,
+            KeyExpiresAtMs = keyExpiresAtMs,
         };
 
-    internal static CommandResult Shown(CommandStatus status, in SequenceView row) =>
+    internal static CommandResult CreateSettingsResult(CommandStatus status, in SequenceState row) =>
         new()
         {
             Status = status,
-            Start = row.Start,
+            SequenceStart = row.Start,
             Step = row.Step,
-            Last = row.Last,
+            LastValue = row.LastId,
             KeyRetentionMs = row.KeyRetentionMs,
         };
 
-    private static long LastOf(long step, long first, int count) => first + ((count - 1) * step);
+    private static long ComputeLastId(long step, long first, int count) => first + ((count - 1) * step);
 
     /// <summary>
     /// Keeps a key for the sequence's retention, but never shorter than the one before: the queue is in order of
     /// expiry.
     /// </summary>
-    internal long Keep(Sequence sequence, ReadOnlySpan<byte> key, KeyedRequest asked, long first, Moment now)
+    internal long StoreIdempotencyKey(
+        Sequence sequence,
+        ReadOnlySpan<byte> key,
+        RequestFingerprint fingerprint,
+        long first,
+        CommandContext context
+    )
     {
-        var keys = sequence.KeysForWriting();
-        var expiresMs = Math.Max(now.TimeMs + sequence.Row.KeyRetentionMs, keys.Count > 0 ? keys.LastExpiryMs : 0);
-        _keys.Add(keys, KeyRecord.Create(_scratch, RecordKind.Key, key, asked, first, expiresMs, now.Owner));
-        return expiresMs;
+        var keys = sequence.GetOrCreateKeys();
+        var expiresAtMs = Math.Max(
+            context.TimeMs + sequence.Row.KeyRetentionMs,
+            keys.Count > 0 ? keys.LastExpiryMs : 0
+        );
+        _keys.Add(
+            keys,
+            IdempotencyRecord.Create(
+                _scratch,
+                RecordKind.SequenceKey,
+                key,
+                fingerprint,
+                first,
+                expiresAtMs,
+                context.OwnerId
+            )
+        );
+        return expiresAtMs;
     }
 
     /// <summary>Remembers a name as removed; false when it does not fit behind the others.</summary>
-    private bool Remember(in RemovedRow row)
+    private bool TryAddTombstone(in TombstoneRow row)
     {
-        var fits = _removed.TryAdd(row);
-        if (fits)
+        var added = _tombstones.TryAdd(row);
+        if (added)
         {
-            _content.Add(row);
+            _contentHash.Add(row);
         }
 
-        return fits;
+        return added;
     }
 
     /// <summary>
     /// Adds a sequence that fits the quota. If removed names use that capacity, one of them is forgotten.
     /// </summary>
-    private Sequence Add(in SequenceView row)
+    private Sequence Add(in SequenceState row)
     {
-        if (_byName.Count + _removed.Count >= _limits.MaxSequences)
+        if (_byName.Count + _tombstones.Count >= _limits.MaxSequences)
         {
-            _content.Remove(_removed.ForgetOne());
+            _contentHash.Remove(_tombstones.EvictOne());
         }
 
         var sequence = new Sequence(row);
         _byName.Add(row.Name, sequence);
-        _content.Add(row);
-        _quotas.Charge(Resource.Sequences, row.Owner, Footprint.Sequence(row.Name.Length));
+        _contentHash.Add(row);
+        _quotas.Charge(QuotaResource.Sequences, row.OwnerId, MemoryFootprint.ForSequence(row.Name.Length));
         return sequence;
     }
 
@@ -467,27 +536,27 @@ public sealed partial class SequenceTable : IStateFeature
         string key,
         long timeMs,
         [NotNullWhen(true)] out Sequence? sequence,
-        out KeyRecord record
+        out IdempotencyRecord record
     )
     {
         record = default;
-        Span<byte> bytes = stackalloc byte[RequestKey.MaxLength];
+        Span<byte> bytes = stackalloc byte[IdempotencyKeyRules.MaxLength];
         return _byName.TryGet(name, out sequence)
             && sequence.Keys is { } keys
-            && RequestKey.Check(key) is null
+            && IdempotencyKeyRules.Validate(key) is null
             && keys.TryFind(bytes[..Encoding.ASCII.GetBytes(key, bytes)], timeMs, out record);
     }
 }
 
 /// <summary>One sequence in memory: its row, and its keys once it has some.</summary>
-internal sealed class Sequence(SequenceView row)
+internal sealed class Sequence(SequenceState row)
 {
     /// <summary>
     /// The row; <see cref="ContentHash.Replace"/> changes it in place, so that taking an id allocates nothing.
     /// </summary>
-    public SequenceView Row = row;
+    public SequenceState Row = row;
 
-    public KeyTable? Keys { get; private set; }
+    public IdempotencyKeyTable? Keys { get; private set; }
 
     /// <summary>
     /// What became of its numbers, for those that are printed; null for ids that are no more than that.
@@ -495,7 +564,8 @@ internal sealed class Sequence(SequenceView row)
     public Register? Register { get; set; }
 
     /// <summary>The row as people see it: a register counts in its newest period.</summary>
-    public SequenceView View => Register?.Newest is { } newest ? Row with { Last = newest.Row.Last } : Row;
+    public SequenceState EffectiveState =>
+        Register?.LatestPeriod is { } newest ? Row with { LastId = newest.Row.LastId } : Row;
 
-    public KeyTable KeysForWriting() => Keys ??= new KeyTable(Row.Name);
+    public IdempotencyKeyTable GetOrCreateKeys() => Keys ??= new IdempotencyKeyTable(Row.Name);
 }

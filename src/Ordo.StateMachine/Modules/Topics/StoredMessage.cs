@@ -6,86 +6,87 @@ namespace Ordo.StateMachine;
 
 /// <summary>One message as it is kept. Its data shares the state's memory, which does not change.</summary>
 /// <param name="TimeMs">For people: the clock of the member that took it, in unix milliseconds.</param>
-/// <param name="Skipped">Whether replicas are to leave it out (PROMISES 21).</param>
+/// <param name="IsSkipped">Whether replicas are to leave it out (PROMISES 21).</param>
 public readonly record struct StoredMessage(
     long Offset,
     long TimeMs,
-    string Type,
+    string ContentType,
     ReadOnlyMemory<byte> Data,
-    bool Skipped
+    bool IsSkipped
 )
 {
     /// <summary>What a record takes at most besides type and data: kind, offset, two times and owner.</summary>
-    internal const int MaxHeadBytes = 1 + 9 + 7 + 7 + 8;
+    internal const int MaxHeaderBytes = 1 + 9 + 7 + 7 + 8;
 
     /// <summary>Writes a record: kind, offset, the member's clock, the ordered time, owner, type and data.</summary>
     internal static void Write(
         ByteWriter writer,
         long offset,
-        long clockMs,
+        long wallClockMs,
         long timeMs,
         ulong owner,
         ReadOnlySpan<byte> type,
         ReadOnlySpan<byte> data
     )
     {
-        writer.Byte((byte)RecordKind.Message);
-        writer.Var((ulong)offset);
-        writer.Var((ulong)clockMs);
-        writer.Var((ulong)timeMs);
-        writer.Var(owner);
-        writer.Blob(type);
-        writer.Raw(data);
+        writer.WriteByte((byte)RecordKind.Message);
+        writer.WriteVarUInt64((ulong)offset);
+        writer.WriteVarUInt64((ulong)wallClockMs);
+        writer.WriteVarUInt64((ulong)timeMs);
+        writer.WriteVarUInt64(owner);
+        writer.WriteLengthPrefixedBytes(type);
+        writer.WriteBytes(data);
     }
 
-    internal static StoredMessage Of(ReadOnlyMemory<byte> record, bool skipped)
+    internal static StoredMessage FromRecord(ReadOnlyMemory<byte> record, bool skipped)
     {
-        var fields = Fields(record.Span);
-        var offset = (long)fields.Var();
-        var clockMs = (long)fields.Var();
-        fields.Var(); // The cluster time.
-        fields.Var(); // The owner.
-        var type = fields.Blob();
-        return new StoredMessage(offset, clockMs, TextOf(type), record[^fields.Remaining..], skipped);
+        var fields = CreateFieldReader(record.Span);
+        var offset = (long)fields.ReadVarUInt64();
+        var wallClockMs = (long)fields.ReadVarUInt64();
+        fields.ReadVarUInt64(); // The cluster time.
+        fields.ReadVarUInt64(); // The owner.
+        var type = fields.ReadLengthPrefixedBytes();
+        return new StoredMessage(offset, wallClockMs, DecodeContentType(type), record[^fields.Remaining..], skipped);
     }
 
     /// <summary>When a message was ordered.</summary>
-    internal static long TimeOf(ReadOnlySpan<byte> record)
+    internal static long ReadTimeMs(ReadOnlySpan<byte> record)
     {
-        var fields = Fields(record);
-        fields.Var();
-        fields.Var();
-        return (long)fields.Var();
+        var fields = CreateFieldReader(record);
+        fields.ReadVarUInt64();
+        fields.ReadVarUInt64();
+        return (long)fields.ReadVarUInt64();
     }
 
     /// <summary>Returns the user whose quota a message counts against, or 0.</summary>
-    internal static ulong OwnerOf(ReadOnlySpan<byte> record)
+    internal static ulong ReadOwnerId(ReadOnlySpan<byte> record)
     {
-        var fields = Fields(record);
-        fields.Var();
-        fields.Var();
-        fields.Var();
-        return fields.Var();
+        var fields = CreateFieldReader(record);
+        fields.ReadVarUInt64();
+        fields.ReadVarUInt64();
+        fields.ReadVarUInt64();
+        return fields.ReadVarUInt64();
     }
 
     /// <summary>The offset of a record out of an image; 0 when it is no message.</summary>
-    internal static long CheckedOffset(ReadOnlySpan<byte> record)
+    internal static long ReadValidatedOffset(ReadOnlySpan<byte> record)
     {
-        var fields = Fields(record);
-        var offset = (long)fields.Var();
-        var hasValidTimes = fields.Var() <= CommandCodec.MaxTimeMs && fields.Var() <= CommandCodec.MaxTimeMs;
-        fields.Var(); // The owner.
-        var isGood =
+        var fields = CreateFieldReader(record);
+        var offset = (long)fields.ReadVarUInt64();
+        var hasValidTimes =
+            fields.ReadVarUInt64() <= CommandCodec.MaxTimeMs && fields.ReadVarUInt64() <= CommandCodec.MaxTimeMs;
+        fields.ReadVarUInt64(); // The owner.
+        var isValid =
             hasValidTimes
-            && TopicRules.IsType(fields.Blob())
-            && !fields.Failed
+            && TopicRules.IsValidContentType(fields.ReadLengthPrefixedBytes())
+            && !fields.HasFailed
             && fields.Remaining <= TopicRules.MaxMessageBytes;
-        return isGood ? offset : 0;
+        return isValid ? offset : 0;
     }
 
-    private static ByteReader Fields(ReadOnlySpan<byte> record) => new(record[1..]);
+    private static ByteReader CreateFieldReader(ReadOnlySpan<byte> record) => new(record[1..]);
 
-    private static string TextOf(ReadOnlySpan<byte> type) =>
+    private static string DecodeContentType(ReadOnlySpan<byte> type) =>
         type.IsEmpty ? ""
         : type.SequenceEqual("text/plain"u8) ? "text/plain"
         : Encoding.ASCII.GetString(type);

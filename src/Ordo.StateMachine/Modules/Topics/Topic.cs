@@ -16,7 +16,7 @@ internal sealed class Topic(TopicRow row)
     public RecordLog Messages { get; } = new();
 
     /// <summary>Its consumers, by name.</summary>
-    public SortedDictionary<string, Consumer> Readers { get; } = new(StringComparer.Ordinal);
+    public SortedDictionary<string, ConsumerState> Consumers { get; } = new(StringComparer.Ordinal);
 
     /// <summary>
     /// The bytes of its messages and checkpoints, by owner. Removing the topic refunds them without reading each one.
@@ -24,92 +24,100 @@ internal sealed class Topic(TopicRow row)
     public Dictionary<ulong, long> BytesByOwner { get; } = [];
 
     /// <summary>The offsets that replicas leave out.</summary>
-    public SortedSet<long> Skipped { get; } = [];
+    public SortedSet<long> SkippedOffsets { get; } = [];
 
     /// <summary>The last two checkpoints at most, the older one first.</summary>
     public List<Checkpoint> Checkpoints { get; } = [];
 
     /// <summary>A checkpoint whose parts are coming.</summary>
-    public Checkpoint? Upload { get; set; }
+    public Checkpoint? PendingCheckpoint { get; set; }
 
-    public KeyTable? Keys { get; private set; }
+    public IdempotencyKeyTable? Keys { get; private set; }
 
     /// <summary>When the first message goes by its age; null when none does.</summary>
-    public Due? Due { get; set; }
+    public ExpiryEntry? NextExpiry { get; set; }
 
     /// <summary>What the hashes of its records begin with, so that a record counts for this topic only.</summary>
-    public ulong Seed { get; } = KeyTable.SeedOf(KeysOf(row.Name));
+    public ulong HashSeed { get; } = IdempotencyKeyTable.ComputeHashSeed(GetKeyScopeName(row.Name));
 
     /// <summary>
     /// The sum of the hashes of all that belongs to it, but for its row and its keys: what goes when it is removed.
     /// </summary>
-    public ulong Content { get; set; }
+    public ulong HashSum { get; set; }
 
     /// <summary>The offset given last; 0 when none was.</summary>
-    public long Last => Messages.Next - 1;
+    public long LastOffset => Messages.NextOffset - 1;
 
     /// <summary>What it takes of the room of all topics, in bytes.</summary>
-    public long Bytes => Messages.Bytes + Checkpoints.Sum(static each => each.Bytes) + (Upload?.Bytes ?? 0);
+    public long Bytes =>
+        Messages.Bytes + Checkpoints.Sum(static checkpoint => checkpoint.Bytes) + (PendingCheckpoint?.Bytes ?? 0);
 
     /// <summary>Messages behind this one stay, whatever the limits say (PROMISES 20).</summary>
-    public long MayGoUpTo =>
+    public long MaxTrimmableOffset =>
         Checkpoints.Count > 0 ? Checkpoints[0].Offset
-        : Row.Limits.OnlyCovered ? 0
+        : Row.Retention.RequireCheckpoint ? 0
         : long.MaxValue;
 
-    public KeyTable KeysForWriting() => Keys ??= new KeyTable(KeysOf(Row.Name));
+    public IdempotencyKeyTable GetOrCreateKeys() => Keys ??= new IdempotencyKeyTable(GetKeyScopeName(Row.Name));
 
     /// <summary>The owner of its keys: no sequence has such a name.</summary>
-    private static string KeysOf(string name) => "/" + name;
+    private static string GetKeyScopeName(string name) => "/" + name;
 }
 
 /// <summary>The stored cursor of a consumer.</summary>
-/// <param name="Next">The offset that the consumer reads next.</param>
-/// <param name="Owner">The user whose quota the consumer counts against, or 0.</param>
-internal readonly record struct Consumer(long Next, ulong Owner);
+/// <param name="NextOffset">The offset that the consumer reads next.</param>
+/// <param name="OwnerId">The user whose quota the consumer counts against, or 0.</param>
+internal readonly record struct ConsumerState(long NextOffset, ulong OwnerId);
 
 /// <summary>
 /// A state of a user's, which stands for all messages up to <see cref="Offset"/>; 0 while its parts are coming.
 /// </summary>
-internal sealed record Checkpoint(ulong Upload, long Offset)
+internal sealed record Checkpoint(ulong UploadId, long Offset)
 {
     /// <summary>What stands before the data of a part: kind, upload, number and owner.</summary>
-    public const int HeadBytes = OwnerAt + sizeof(ulong);
+    public const int HeaderBytes = OwnerIdOffset + sizeof(ulong);
 
-    private const int OwnerAt = 1 + sizeof(ulong) + sizeof(uint);
+    private const int OwnerIdOffset = 1 + sizeof(ulong) + sizeof(uint);
 
     /// <summary>Its parts in their order, as records.</summary>
-    public List<byte[]> Records { get; init; } = [];
+    public List<byte[]> PartRecords { get; init; } = [];
 
     public long Bytes { get; private set; }
 
     /// <summary>The sum of the hashes of its parts.</summary>
-    public ulong Content { get; private set; }
+    public ulong HashSum { get; private set; }
 
     public IEnumerable<ReadOnlyMemory<byte>> Parts =>
-        Records.Select(static record => (ReadOnlyMemory<byte>)record.AsMemory(HeadBytes));
+        PartRecords.Select(static record => (ReadOnlyMemory<byte>)record.AsMemory(HeaderBytes));
 
     /// <summary>Adds a part, and gives its hash.</summary>
-    public ulong Add(byte[] record, ulong seed)
+    public ulong AddPart(byte[] record, ulong seed)
     {
-        var hash = ContentHash.Of(record, seed);
-        Records.Add(record);
+        var hash = ContentHash.Compute(record, seed);
+        PartRecords.Add(record);
         Bytes += record.Length;
-        Content += hash;
+        HashSum += hash;
         return hash;
     }
 
     /// <summary>Returns the user whose quota a part counts against, or 0.</summary>
-    public static ulong OwnerOf(byte[] record) => BinaryPrimitives.ReadUInt64LittleEndian(record.AsSpan(OwnerAt));
+    public static ulong ReadOwnerId(byte[] record) =>
+        BinaryPrimitives.ReadUInt64LittleEndian(record.AsSpan(OwnerIdOffset));
 
-    public static byte[] RecordOf(ByteWriter scratch, ulong upload, int part, ulong owner, ReadOnlySpan<byte> data)
+    public static byte[] CreatePartRecord(
+        ByteWriter scratch,
+        ulong uploadId,
+        int partIndex,
+        ulong owner,
+        ReadOnlySpan<byte> data
+    )
     {
         scratch.Clear();
-        scratch.Byte((byte)RecordKind.CheckpointPart);
-        scratch.UInt64(upload);
-        scratch.UInt32((uint)part);
-        scratch.UInt64(owner);
-        scratch.Raw(data);
+        scratch.WriteByte((byte)RecordKind.CheckpointPart);
+        scratch.WriteUInt64(uploadId);
+        scratch.WriteUInt32((uint)partIndex);
+        scratch.WriteUInt64(owner);
+        scratch.WriteBytes(data);
         return scratch.ToArray();
     }
 }
@@ -117,43 +125,54 @@ internal sealed record Checkpoint(ulong Upload, long Offset)
 /// <summary>
 /// The snapshot record of a topic. Its ID comes from <see cref="TopicIds"/>.
 /// </summary>
-/// <param name="First">
+/// <param name="FirstOffset">
 /// The first message that is kept, or the next one that comes: a publication alone does not change it.
 /// </param>
-internal readonly record struct TopicRow(string Name, ulong Id, long First, TopicLimits Limits, ulong Owner) : IRecord
+internal readonly record struct TopicRow(
+    string Name,
+    ulong Id,
+    long FirstOffset,
+    TopicRetention Retention,
+    ulong OwnerId
+) : IStateRecord
 {
     public void WriteTo(ByteWriter writer)
     {
-        writer.Byte((byte)RecordKind.Topic);
-        writer.Byte((byte)Name.Length);
-        Encoding.ASCII.GetBytes(Name, writer.Take(Name.Length));
-        writer.UInt64(Id);
-        writer.UInt64((ulong)First);
-        writer.UInt64((ulong)Limits.MaxMessages);
-        writer.UInt64((ulong)Limits.MaxBytes);
-        writer.UInt64((ulong)Limits.MaxAgeMs);
-        writer.Bool(Limits.OnlyCovered);
-        writer.Var(Owner);
+        writer.WriteByte((byte)RecordKind.Topic);
+        writer.WriteByte((byte)Name.Length);
+        Encoding.ASCII.GetBytes(Name, writer.Reserve(Name.Length));
+        writer.WriteUInt64(Id);
+        writer.WriteUInt64((ulong)FirstOffset);
+        writer.WriteUInt64((ulong)Retention.MaxMessages);
+        writer.WriteUInt64((ulong)Retention.MaxBytes);
+        writer.WriteUInt64((ulong)Retention.MaxAgeMs);
+        writer.WriteBool(Retention.RequireCheckpoint);
+        writer.WriteVarUInt64(OwnerId);
     }
 
     public static TopicRow Read(ref ByteReader reader)
     {
-        var name = reader.Raw(reader.Byte());
+        var name = reader.ReadBytes(reader.ReadByte());
         var row = new TopicRow(
             Encoding.ASCII.GetString(name),
-            reader.UInt64(),
-            (long)reader.UInt64(),
-            new TopicLimits((long)reader.UInt64(), (long)reader.UInt64(), (long)reader.UInt64(), reader.Bool()),
-            reader.Var()
+            reader.ReadUInt64(),
+            (long)reader.ReadUInt64(),
+            new TopicRetention(
+                (long)reader.ReadUInt64(),
+                (long)reader.ReadUInt64(),
+                (long)reader.ReadUInt64(),
+                reader.ReadBool()
+            ),
+            reader.ReadVarUInt64()
         );
         if (
             !SequenceName.IsValid(name)
             || row.Id is 0 or > TopicIds.Max
-            || row.First < 1
-            || row.Limits.Check() is not null
+            || row.FirstOffset < 1
+            || row.Retention.Validate() is not null
         )
         {
-            reader.Fail();
+            reader.MarkFailed();
         }
 
         return row;

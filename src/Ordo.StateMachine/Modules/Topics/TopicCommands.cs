@@ -6,7 +6,7 @@ using Ordo.Primitives;
 namespace Ordo.StateMachine;
 
 /// <summary>What a message says, and of which type that is (RFC 9110, section 8.3); empty when nobody said.</summary>
-public readonly record struct MessageContent(ReadOnlyMemory<byte> Data, string Type = "");
+public readonly record struct MessageContent(ReadOnlyMemory<byte> Data, string ContentType = "");
 
 /// <summary>A command on one topic.</summary>
 public abstract record TopicCommand(string Topic) : Command;
@@ -18,47 +18,53 @@ public sealed record PublishCommand(
     string Topic,
     IReadOnlyList<MessageContent> Messages,
     bool CreateIfMissing = true,
-    string? Key = null
+    string? IdempotencyKey = null
 ) : TopicCommand(Topic)
 {
     internal override CommandKind Kind => CommandKind.Publish;
 
-    public override string? Check() =>
-        TopicRules.CheckName(Topic)
-        ?? (Key is null ? null : RequestKey.Check(Key))
+    public override string? Validate() =>
+        TopicRules.ValidateName(Topic)
+        ?? (IdempotencyKey is null ? null : IdempotencyKeyRules.Validate(IdempotencyKey))
         ?? (
-            Messages.Count is >= 1 and <= TopicRules.MaxBatch
+            Messages.Count is >= 1 and <= TopicRules.MaxBatchSize
                 ? null
-                : $"Messages must be published 1 to {TopicRules.MaxBatch} at once, not {Messages.Count}."
+                : $"Messages must be published 1 to {TopicRules.MaxBatchSize} at once, not {Messages.Count}."
         )
-        ?? CheckMessages();
+        ?? ValidateMessages();
 
     internal override void WriteFields(ByteWriter writer)
     {
-        writer.Text(Topic);
-        writer.Bool(CreateIfMissing);
-        writer.Text(Key ?? "");
-        writer.Var((ulong)Messages.Count);
+        writer.WriteString(Topic);
+        writer.WriteBool(CreateIfMissing);
+        writer.WriteString(IdempotencyKey ?? "");
+        writer.WriteVarUInt64((ulong)Messages.Count);
         foreach (var message in Messages)
         {
-            writer.Text(message.Type);
-            writer.Blob(message.Data.Span);
+            writer.WriteString(message.ContentType);
+            writer.WriteLengthPrefixedBytes(message.Data.Span);
         }
     }
 
-    public override long Bytes => Messages.Sum(static message => (long)message.Data.Length);
+    public override long PayloadBytes => Messages.Sum(static message => (long)message.Data.Length);
 
-    private string? CheckMessages()
+    private string? ValidateMessages()
     {
         long bytes = 0;
         foreach (var message in Messages)
         {
-            if ((TopicRules.CheckType(message.Type) ?? TopicRules.CheckBytes(message.Data.Length)) is { } error)
+            if (
+                (
+                    TopicRules.ValidateContentType(message.ContentType)
+                    ?? TopicRules.ValidateMessageSize(message.Data.Length)
+                ) is
+                { } error
+            )
             {
                 return error;
             }
 
-            bytes += message.Data.Length + message.Type.Length;
+            bytes += message.Data.Length + message.ContentType.Length;
         }
 
         return bytes <= TopicRules.MaxMessageBytes + 1000
@@ -68,22 +74,23 @@ public sealed record PublishCommand(
 }
 
 /// <summary>
-/// Creates a topic, the same again changing nothing; or, with <paramref name="Change"/>, gives one other limits.
+/// Creates a topic, the same again changing nothing; or, with <paramref name="IsUpdate"/>, gives one other limits.
 /// </summary>
-public sealed record SetTopicCommand(string Topic, TopicLimits Limits, bool Change = false) : TopicCommand(Topic)
+public sealed record SetTopicCommand(string Topic, TopicRetention Retention, bool IsUpdate = false)
+    : TopicCommand(Topic)
 {
     internal override CommandKind Kind => CommandKind.SetTopic;
 
-    public override string? Check() => TopicRules.CheckName(Topic) ?? Limits.Check();
+    public override string? Validate() => TopicRules.ValidateName(Topic) ?? Retention.Validate();
 
     internal override void WriteFields(ByteWriter writer)
     {
-        writer.Text(Topic);
-        writer.Bool(Change);
-        writer.Var((ulong)Limits.MaxMessages);
-        writer.Var((ulong)Limits.MaxBytes);
-        writer.Var((ulong)Limits.MaxAgeMs);
-        writer.Bool(Limits.OnlyCovered);
+        writer.WriteString(Topic);
+        writer.WriteBool(IsUpdate);
+        writer.WriteVarUInt64((ulong)Retention.MaxMessages);
+        writer.WriteVarUInt64((ulong)Retention.MaxBytes);
+        writer.WriteVarUInt64((ulong)Retention.MaxAgeMs);
+        writer.WriteBool(Retention.RequireCheckpoint);
     }
 }
 
@@ -92,97 +99,102 @@ public sealed record RemoveTopicCommand(string Topic) : TopicCommand(Topic)
 {
     internal override CommandKind Kind => CommandKind.RemoveTopic;
 
-    public override string? Check() => TopicRules.CheckName(Topic);
+    public override string? Validate() => TopicRules.ValidateName(Topic);
 
-    internal override void WriteFields(ByteWriter writer) => writer.Text(Topic);
+    internal override void WriteFields(ByteWriter writer) => writer.WriteString(Topic);
 }
 
 /// <summary>Keeps the place of a reader under its name: the offset that it reads next; 0 forgets the reader.</summary>
-/// <param name="Back">Whether it may also go back, as when a person moves it; a late confirmation must not.</param>
-/// <param name="Id">
+/// <param name="AllowRewind">Whether it may also go back, as when a person moves it; a late confirmation must not.</param>
+/// <param name="TopicId">
 /// The topic that the offset is of, so that it does not count for a later one of its name; 0 for whichever has it.
 /// </param>
-public sealed record MoveReaderCommand(string Topic, string Reader, long Next, bool Back = false, ulong Id = 0)
-    : TopicCommand(Topic)
+public sealed record SetConsumerOffsetCommand(
+    string Topic,
+    string Consumer,
+    long NextOffset,
+    bool AllowRewind = false,
+    ulong TopicId = 0
+) : TopicCommand(Topic)
 {
-    internal override CommandKind Kind => CommandKind.MoveReader;
+    internal override CommandKind Kind => CommandKind.SetConsumerOffset;
 
-    public override string? Check() =>
-        TopicRules.CheckName(Topic)
-        ?? TopicRules.CheckReader(Reader)
-        ?? (Next == 0 ? null : TopicRules.CheckOffset(Next));
+    public override string? Validate() =>
+        TopicRules.ValidateName(Topic)
+        ?? TopicRules.ValidateConsumerName(Consumer)
+        ?? (NextOffset == 0 ? null : TopicRules.ValidateOffset(NextOffset));
 
     internal override void WriteFields(ByteWriter writer)
     {
-        writer.Text(Topic);
-        writer.Text(Reader);
-        writer.Var((ulong)Next);
-        writer.Bool(Back);
-        writer.Var(Id);
+        writer.WriteString(Topic);
+        writer.WriteString(Consumer);
+        writer.WriteVarUInt64((ulong)NextOffset);
+        writer.WriteBool(AllowRewind);
+        writer.WriteVarUInt64(TopicId);
     }
 }
 
 /// <summary>Lets replicas go on behind a message that they cannot apply (PROMISES 21).</summary>
-/// <param name="Id">The topic that the offset is of; 0 for whichever has the name.</param>
-public sealed record SkipMessageCommand(string Topic, long Offset, ulong Id = 0) : TopicCommand(Topic)
+/// <param name="TopicId">The topic that the offset is of; 0 for whichever has the name.</param>
+public sealed record SkipMessageCommand(string Topic, long Offset, ulong TopicId = 0) : TopicCommand(Topic)
 {
     internal override CommandKind Kind => CommandKind.SkipMessage;
 
-    public override string? Check() => TopicRules.CheckName(Topic) ?? TopicRules.CheckOffset(Offset);
+    public override string? Validate() => TopicRules.ValidateName(Topic) ?? TopicRules.ValidateOffset(Offset);
 
     internal override void WriteFields(ByteWriter writer)
     {
-        writer.Text(Topic);
-        writer.Var((ulong)Offset);
-        writer.Var(Id);
+        writer.WriteString(Topic);
+        writer.WriteVarUInt64((ulong)Offset);
+        writer.WriteVarUInt64(TopicId);
     }
 }
 
 /// <summary>Brings one part of a checkpoint; part 0 begins a new one, in place of one that was not sealed.</summary>
-public sealed record CheckpointPartCommand(string Topic, ulong Upload, int Part, ReadOnlyMemory<byte> Data)
+public sealed record CheckpointPartCommand(string Topic, ulong UploadId, int PartIndex, ReadOnlyMemory<byte> Data)
     : TopicCommand(Topic)
 {
     internal override CommandKind Kind => CommandKind.CheckpointPart;
 
-    public override long Bytes => Data.Length;
+    public override long PayloadBytes => Data.Length;
 
-    public override string? Check() =>
-        TopicRules.CheckName(Topic)
+    public override string? Validate() =>
+        TopicRules.ValidateName(Topic)
         ?? (
-            Part >= 0 && Data.Length <= TopicRules.MaxPartBytes
+            PartIndex >= 0 && Data.Length <= TopicRules.MaxCheckpointPartBytes
                 ? null
-                : $"A part of a checkpoint must be at most {TopicRules.MaxPartBytes} bytes."
+                : $"A part of a checkpoint must be at most {TopicRules.MaxCheckpointPartBytes} bytes."
         );
 
     internal override void WriteFields(ByteWriter writer)
     {
-        writer.Text(Topic);
-        writer.UInt64(Upload);
-        writer.Var((ulong)Part);
-        writer.Blob(Data.Span);
+        writer.WriteString(Topic);
+        writer.WriteUInt64(UploadId);
+        writer.WriteVarUInt64((ulong)PartIndex);
+        writer.WriteLengthPrefixedBytes(Data.Span);
     }
 }
 
 /// <summary>
 /// Makes the parts that came a checkpoint: a state that stands for all messages up to an offset (PROMISES 20).
 /// </summary>
-/// <param name="Id">The ID of the topic that the state was built from, or 0 for whichever topic has the name.</param>
-public sealed record SealCheckpointCommand(string Topic, ulong Upload, int Parts, long Offset, ulong Id = 0)
+/// <param name="TopicId">The ID of the topic that the state was built from, or 0 for whichever topic has the name.</param>
+public sealed record SealCheckpointCommand(string Topic, ulong UploadId, int PartCount, long Offset, ulong TopicId = 0)
     : TopicCommand(Topic)
 {
     internal override CommandKind Kind => CommandKind.SealCheckpoint;
 
-    public override string? Check() =>
-        TopicRules.CheckName(Topic)
-        ?? (Parts >= 1 ? null : "A checkpoint must have a part.")
-        ?? TopicRules.CheckOffset(Offset);
+    public override string? Validate() =>
+        TopicRules.ValidateName(Topic)
+        ?? (PartCount >= 1 ? null : "A checkpoint must have a part.")
+        ?? TopicRules.ValidateOffset(Offset);
 
     internal override void WriteFields(ByteWriter writer)
     {
-        writer.Text(Topic);
-        writer.UInt64(Upload);
-        writer.Var((ulong)Parts);
-        writer.Var((ulong)Offset);
-        writer.Var(Id);
+        writer.WriteString(Topic);
+        writer.WriteUInt64(UploadId);
+        writer.WriteVarUInt64((ulong)PartCount);
+        writer.WriteVarUInt64((ulong)Offset);
+        writer.WriteVarUInt64(TopicId);
     }
 }

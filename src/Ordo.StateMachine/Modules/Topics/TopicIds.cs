@@ -18,7 +18,7 @@ public static class TopicIds
 
     /// <summary>Returns the ID of a new topic, from 1 to <see cref="Max"/>.</summary>
     /// <param name="position">The log position of the command that creates the topic.</param>
-    /// <param name="clockMs">The wall clock in that command, in Unix milliseconds.</param>
-    public static ulong Of(ulong position, long clockMs) =>
-        Math.Max(1, unchecked(position + ((ulong)clockMs * Multiplier)) & Max);
+    /// <param name="wallClockMs">The wall clock in that command, in Unix milliseconds.</param>
+    public static ulong Create(ulong position, long wallClockMs) =>
+        Math.Max(1, unchecked(position + ((ulong)wallClockMs * Multiplier)) & Max);
 }

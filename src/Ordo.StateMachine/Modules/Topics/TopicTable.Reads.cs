@@ -10,9 +10,9 @@ namespace Ordo.StateMachine;
 public sealed partial class TopicTable
 {
     /// <summary>The most messages, and about the most bytes, that one read gives.</summary>
-    public const int PageMessages = 1000;
+    public const int MaxPageMessages = 1000;
 
-    private const int PageBytes = 256 * 1024; // Enough for one efficient write, and little for a reader that pauses.
+    private const int MaxPageBytes = 256 * 1024; // Enough for one efficient write, and little for a reader that pauses.
 
     private Topic? _lastLoaded;
 
@@ -20,126 +20,133 @@ public sealed partial class TopicTable
     /// Ties an offset without a topic ID to the topic that has the name now. A read does this before it waits, so that
     /// it notices if the topic is replaced in the meantime.
     /// </summary>
-    public TopicPlace Bind(string name, TopicPlace place) =>
-        place.Topic == 0 && _topics.TryGet(name, out var topic) ? place with { Topic = topic.Row.Id } : place;
+    public TopicCursor BindCursor(string name, TopicCursor cursor) =>
+        cursor.TopicId == 0 && _topics.TryGet(name, out var topic) ? cursor with { TopicId = topic.Row.Id } : cursor;
 
     /// <summary>Reads from a cursor. Returns null if the cursor is exactly at the end of the topic.</summary>
-    public TopicPage? Read(string name, TopicPlace place, int limit = PageMessages)
+    public TopicPage? Read(string name, TopicCursor cursor, int limit = MaxPageMessages)
     {
         if (!_topics.TryGet(name, out var topic))
         {
-            return new TopicPage(TopicPageKind.Unknown, 0, []);
+            return new TopicPage(TopicPageKind.TopicNotFound, 0, []);
         }
 
         var log = topic.Messages;
-        place = place.Next == 0 ? place with { Next = log.First } : place;
-        var error = Validate(topic, place);
+        cursor = cursor.NextOffset == 0 ? cursor with { NextOffset = log.FirstOffset } : cursor;
+        var error = ValidateCursor(topic, cursor);
         if (error != CursorError.None)
         {
             var checkpoint = topic.Checkpoints.Count > 0 ? topic.Checkpoints[^1].Offset : 0;
-            return new TopicPage(TopicPageKind.HistoryGone, topic.Row.Id, [])
+            return new TopicPage(TopicPageKind.OffsetOutOfRange, topic.Row.Id, [])
             {
-                Next = new TopicPlace(topic.Row.Id, Math.Max(checkpoint + 1, log.First)),
-                Checkpoint = checkpoint,
+                NextCursor = new TopicCursor(topic.Row.Id, Math.Max(checkpoint + 1, log.FirstOffset)),
+                CheckpointOffset = checkpoint,
                 Error = error,
             };
         }
 
-        if (place.Next == log.Next)
+        if (cursor.NextOffset == log.NextOffset)
         {
             return null;
         }
 
         var messages = new List<StoredMessage>();
-        var next = place.Next;
+        var next = cursor.NextOffset;
         for (
             long bytes = 0;
-            next < log.Next && messages.Count < Math.Min(limit, PageMessages) && bytes < PageBytes;
+            next < log.NextOffset && messages.Count < Math.Min(limit, MaxPageMessages) && bytes < MaxPageBytes;
             next++
         )
         {
             var record = log[next];
             bytes += record.Length;
-            messages.Add(StoredMessage.Of(record, topic.Skipped.Contains(next)));
+            messages.Add(StoredMessage.FromRecord(record, topic.SkippedOffsets.Contains(next)));
         }
 
         return new TopicPage(TopicPageKind.Messages, topic.Row.Id, messages)
         {
-            Next = new TopicPlace(topic.Row.Id, next),
+            NextCursor = new TopicCursor(topic.Row.Id, next),
         };
     }
 
     /// <summary>The newest checkpoint, or that of an offset; null when there is none.</summary>
     public TopicCheckpoint? FindCheckpoint(string name, long offset = 0) =>
         _topics.TryGet(name, out var topic)
-        && topic.Checkpoints.FindLast(each => offset == 0 || each.Offset == offset) is { } found
+        && topic.Checkpoints.FindLast(checkpoint => offset == 0 || checkpoint.Offset == offset) is { } found
             ? new TopicCheckpoint(topic.Row.Id, found.Offset, [.. found.Parts])
             : null;
 
-    public TopicView? Find(string name) => _topics.TryGet(name, out var topic) ? Shown(topic) : null;
+    public TopicDescription? Find(string name) => _topics.TryGet(name, out var topic) ? Describe(topic) : null;
 
     /// <summary>
     /// Up to <paramref name="limit"/> topics whose names come after <paramref name="after"/>, in ordinal order.
     /// </summary>
-    public IReadOnlyList<TopicView> List(string after, int limit) =>
-        [.. _topics.After(after).Take(limit).Select(Shown)];
+    public IReadOnlyList<TopicDescription> List(string after, int limit) =>
+        [.. _topics.EnumerateAfter(after).Take(limit).Select(Describe)];
 
-    private static CursorError Validate(Topic topic, TopicPlace place) =>
-        place switch
+    private static CursorError ValidateCursor(Topic topic, TopicCursor cursor) =>
+        cursor switch
         {
-            _ when place.Topic != 0 && place.Topic != topic.Row.Id => CursorError.OtherTopic,
-            _ when place.Next < topic.Messages.First => CursorError.Trimmed,
-            _ when place.Next > topic.Messages.Next => CursorError.BeyondEnd,
+            _ when cursor.TopicId != 0 && cursor.TopicId != topic.Row.Id => CursorError.TopicIdMismatch,
+            _ when cursor.NextOffset < topic.Messages.FirstOffset => CursorError.Trimmed,
+            _ when cursor.NextOffset > topic.Messages.NextOffset => CursorError.BeyondEnd,
             _ => CursorError.None,
         };
 
-    private static TopicView Shown(Topic topic) =>
+    private static TopicDescription Describe(Topic topic) =>
         new(
             topic.Row.Name,
             topic.Row.Id,
-            topic.Messages.First,
-            topic.Last,
+            topic.Messages.FirstOffset,
+            topic.LastOffset,
             topic.Bytes,
-            topic.Row.Limits,
+            topic.Row.Retention,
             topic.Checkpoints.Count > 0 ? topic.Checkpoints[^1].Offset : 0,
             new SortedDictionary<string, long>(
-                topic.Readers.ToDictionary(each => each.Key, each => each.Value.Next),
+                topic.Consumers.ToDictionary(entry => entry.Key, entry => entry.Value.NextOffset),
                 StringComparer.Ordinal
             )
         );
 
-    bool IStateFeature.TryFindAnswer(Command command, ulong digest, long timeMs, out CommandResult result)
+    bool IStateFeature.TryFindStoredResult(Command command, ulong digest, long timeMs, out CommandResult result)
     {
         result = default;
-        Span<byte> bytes = stackalloc byte[RequestKey.MaxLength];
+        Span<byte> bytes = stackalloc byte[IdempotencyKeyRules.MaxLength];
         if (
-            command is not PublishCommand { Key: { } key } publish
+            command is not PublishCommand { IdempotencyKey: { } key } publish
             || !_topics.TryGet(publish.Topic, out var topic)
             || topic.Keys is not { } keys
-            || !keys.TryFind(bytes[..Encoding.ASCII.GetBytes(key, bytes)], timeMs, out var known)
-            || known.Read().Request.Packed != digest
+            || !keys.TryFind(bytes[..Encoding.ASCII.GetBytes(key, bytes)], timeMs, out var keyRecord)
+            || keyRecord.Read().Request.PackedValue != digest
         )
         {
             return false;
         }
 
-        result = GivenBefore(known, publish.Messages.Count) with { KeyRepeated = false };
+        result = CreateReplayedResult(keyRecord, publish.Messages.Count) with { IsReplayedByKey = false };
         return true;
     }
 
-    void IStateFeature.Capture(ICollection<IImagePart> parts)
+    void IStateFeature.Capture(ICollection<ISnapshotSection> sections)
     {
         if (Count > 0)
         {
-            parts.Add(new TopicsImage([.. _topics.After("").Select(TopicsImage.Row.Of)]));
+            sections.Add(
+                new TopicsSnapshotSection([.. _topics.EnumerateAfter("").Select(TopicsSnapshotSection.Row.FromTopic)])
+            );
         }
     }
 
-    bool? IStateFeature.TryLoad(RecordKind kind, ref ByteReader fields, ReadOnlySpan<byte> record, Moment now)
+    bool? IStateFeature.TryLoad(
+        RecordKind kind,
+        ref ByteReader fields,
+        ReadOnlySpan<byte> record,
+        CommandContext context
+    )
     {
         if (kind == RecordKind.Topic)
         {
-            return TopicRow.Read(ref fields) is var row && !fields.Failed && TryLoad(row);
+            return TopicRow.Read(ref fields) is var row && !fields.HasFailed && TryLoad(row);
         }
 
         return kind < RecordKind.Topic || _lastLoaded is not { } topic
@@ -148,43 +155,47 @@ public sealed partial class TopicTable
             {
                 RecordKind.Message => TryLoadMessage(topic, record, ref fields),
                 RecordKind.TopicKey => TryLoadKey(topic, record, ref fields),
-                RecordKind.TopicReader => TryLoadReader(topic, ref fields),
-                RecordKind.SkippedMessage => TryLoadSkipped(topic, (long)fields.UInt64()),
-                RecordKind.CheckpointPart => TryLoadPart(topic, record, ref fields),
-                RecordKind.CheckpointSeal => TryLoadSeal(topic, fields.UInt64(), (long)fields.UInt64()),
+                RecordKind.Consumer => TryLoadConsumer(topic, ref fields),
+                RecordKind.SkippedMessage => TryLoadSkippedOffset(topic, (long)fields.ReadUInt64()),
+                RecordKind.CheckpointPart => TryLoadCheckpointPart(topic, record, ref fields),
+                RecordKind.CheckpointSeal => TryLoadCheckpointSeal(
+                    topic,
+                    fields.ReadUInt64(),
+                    (long)fields.ReadUInt64()
+                ),
                 _ => null,
             };
     }
 
     private bool TryLoad(TopicRow row)
     {
-        var fits =
+        var isValid =
             Count < _limits.MaxTopics
             && (_lastLoaded is not { } last || string.CompareOrdinal(last.Row.Name, row.Name) < 0);
-        if (fits)
+        if (isValid)
         {
             _lastLoaded = Add(row);
         }
 
-        return fits;
+        return isValid;
     }
 
     private bool TryLoadMessage(Topic topic, ReadOnlySpan<byte> record, ref ByteReader fields)
     {
-        fields.Raw(fields.Remaining);
-        var offset = StoredMessage.CheckedOffset(record);
+        fields.ReadBytes(fields.Remaining);
+        var offset = StoredMessage.ReadValidatedOffset(record);
         var isFirst = topic.Messages.Count == 0;
-        if (offset != topic.Messages.Next)
+        if (offset != topic.Messages.NextOffset)
         {
             return false;
         }
 
-        Add(topic, ContentHash.Of(record, topic.Seed));
+        AddHashes(topic, ContentHash.Compute(record, topic.HashSeed));
         topic.Messages.Add(record);
-        AddBytes(topic, StoredMessage.OwnerOf(record), record.Length);
+        ChargeBytes(topic, StoredMessage.ReadOwnerId(record), record.Length);
         if (isFirst)
         {
-            Schedule(topic);
+            UpdateTrimSchedule(topic);
         }
 
         return true;
@@ -192,79 +203,82 @@ public sealed partial class TopicTable
 
     private bool TryLoadKey(Topic topic, ReadOnlySpan<byte> record, ref ByteReader fields)
     {
-        fields.Raw(fields.Remaining);
-        var fits =
-            KeyRecord.TryRead(record, out var key)
+        fields.ReadBytes(fields.Remaining);
+        var isValid =
+            IdempotencyRecord.TryRead(record, out var key)
             && !_keys.IsFull
-            && (topic.Keys is not { Count: > 0 } keys || keys.LastExpiryMs <= key.ExpiresMs);
-        if (fits)
+            && (topic.Keys is not { Count: > 0 } keys || keys.LastExpiryMs <= key.ExpiresAtMs);
+        if (isValid)
         {
-            _keys.Add(topic.KeysForWriting(), key);
+            _keys.Add(topic.GetOrCreateKeys(), key);
         }
 
-        return fits;
+        return isValid;
     }
 
-    private bool TryLoadReader(Topic topic, ref ByteReader fields)
+    private bool TryLoadConsumer(Topic topic, ref ByteReader fields)
     {
-        var name = fields.Text();
-        var consumer = new Consumer((long)fields.UInt64(), fields.Var());
-        var fits =
-            !fields.Failed
-            && TopicRules.CheckReader(name) is null
-            && consumer.Next > 0
-            && !topic.Readers.ContainsKey(name);
-        if (fits)
+        var name = fields.ReadString();
+        var consumer = new ConsumerState((long)fields.ReadUInt64(), fields.ReadVarUInt64());
+        var isValid =
+            !fields.HasFailed
+            && TopicRules.ValidateConsumerName(name) is null
+            && consumer.NextOffset > 0
+            && !topic.Consumers.ContainsKey(name);
+        if (isValid)
         {
             AddConsumer(topic, name, consumer);
         }
 
-        return fits;
+        return isValid;
     }
 
-    private bool TryLoadSkipped(Topic topic, long offset)
+    private bool TryLoadSkippedOffset(Topic topic, long offset)
     {
-        var fits = offset >= topic.Messages.First && offset < topic.Messages.Next && topic.Skipped.Add(offset);
-        if (fits)
+        var isValid =
+            offset >= topic.Messages.FirstOffset
+            && offset < topic.Messages.NextOffset
+            && topic.SkippedOffsets.Add(offset);
+        if (isValid)
         {
-            Add(topic, HashOf(topic, offset));
+            AddHashes(topic, ComputeHash(topic, offset));
         }
 
-        return fits;
+        return isValid;
     }
 
-    private bool TryLoadPart(Topic topic, ReadOnlySpan<byte> record, ref ByteReader fields)
+    private bool TryLoadCheckpointPart(Topic topic, ReadOnlySpan<byte> record, ref ByteReader fields)
     {
-        var (upload, part) = (fields.UInt64(), fields.UInt32());
-        fields.UInt64(); // The owner.
-        fields.Raw(fields.Remaining);
-        var fits =
-            !fields.Failed
-            && part == (topic.Upload?.Records.Count ?? 0)
-            && (topic.Upload is not { } coming || coming.Upload == upload);
-        if (fits)
+        var (uploadId, partIndex) = (fields.ReadUInt64(), fields.ReadUInt32());
+        fields.ReadUInt64(); // The owner.
+        fields.ReadBytes(fields.Remaining);
+        var isValid =
+            !fields.HasFailed
+            && partIndex == (topic.PendingCheckpoint?.PartRecords.Count ?? 0)
+            && (topic.PendingCheckpoint is not { } pendingUpload || pendingUpload.UploadId == uploadId);
+        if (isValid)
         {
-            AddPart(topic, upload, record.ToArray());
+            AddCheckpointPart(topic, uploadId, record.ToArray());
         }
 
-        return fits;
+        return isValid;
     }
 
-    private bool TryLoadSeal(Topic topic, ulong upload, long offset)
+    private bool TryLoadCheckpointSeal(Topic topic, ulong uploadId, long offset)
     {
-        var fits =
-            topic.Upload is { } coming
-            && coming.Upload == upload
+        var isValid =
+            topic.PendingCheckpoint is { } pendingUpload
+            && pendingUpload.UploadId == uploadId
             && offset > 0
-            && offset <= topic.Last
+            && offset <= topic.LastOffset
             && topic.Checkpoints.Count < 2
             && (topic.Checkpoints.Count == 0 || topic.Checkpoints[^1].Offset < offset);
-        if (fits)
+        if (isValid)
         {
-            Seal(topic, topic.Upload!, offset);
-            Schedule(topic);
+            SealCheckpoint(topic, topic.PendingCheckpoint!, offset);
+            UpdateTrimSchedule(topic);
         }
 
-        return fits;
+        return isValid;
     }
 }

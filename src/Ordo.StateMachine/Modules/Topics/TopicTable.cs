@@ -16,70 +16,70 @@ public sealed partial class TopicTable : IStateFeature
     /// </summary>
     private const int CheckpointExtraPercent = 25;
 
-    private readonly Names<Topic> _topics = new();
-    private readonly SortedSet<Due> _aging = []; // Topics whose first message goes by its age, the next one first.
-    private readonly SortedSet<string> _covered = new(StringComparer.Ordinal); // Topics whose first message may go to make room.
+    private readonly NameIndex<Topic> _topics = new();
+    private readonly SortedSet<ExpiryEntry> _expiryQueue = []; // Topics whose first message goes by its age, the next one first.
+    private readonly SortedSet<string> _trimmableTopics = new(StringComparer.Ordinal); // Topics whose first message may go to make room.
     private readonly ByteWriter _scratch = new();
-    private readonly ContentHash _content;
+    private readonly ContentHash _contentHash;
     private readonly StateLimits _limits;
     private readonly QuotaTable _quotas;
-    private readonly KeyStore _keys;
-    private readonly HashSet<string> _changed;
+    private readonly IdempotencyKeyStore _keys;
+    private readonly HashSet<string> _changedTopics;
 
     internal TopicTable(
-        ContentHash content,
+        ContentHash contentHash,
         StateLimits limits,
         QuotaTable quotas,
-        KeyStore keys,
-        HashSet<string> changed
-    ) => (_content, _limits, _quotas, _keys, _changed) = (content, limits, quotas, keys, changed);
+        IdempotencyKeyStore keys,
+        HashSet<string> changedTopics
+    ) => (_contentHash, _limits, _quotas, _keys, _changedTopics) = (contentHash, limits, quotas, keys, changedTopics);
 
     public int Count => _topics.Count;
 
     /// <summary>What all topics take, in bytes.</summary>
-    public long Bytes => _quotas.UsageOf(Resource.Messages).Bytes;
+    public long Bytes => _quotas.GetUsage(QuotaResource.Messages).Bytes;
 
-    void IStateFeature.Sweep(long timeMs)
+    void IStateFeature.RemoveExpired(long timeMs)
     {
         for (
-            var left = _limits.MessagesSweptPerCommand;
-            left > 0 && _aging.Count > 0 && _aging.Min.TimeMs <= timeMs;
-            left--
+            var remaining = _limits.MaxMessagesExpiredPerCommand;
+            remaining > 0 && _expiryQueue.Count > 0 && _expiryQueue.Min.TimeMs <= timeMs;
+            remaining--
         )
         {
-            _topics.TryGet(_aging.Min.Name, out var topic);
-            LetGo(topic!, 1);
+            _topics.TryGet(_expiryQueue.Min.Name, out var topic);
+            TrimMessages(topic!, 1);
         }
     }
 
-    CommandResult IStateFeature.Execute(in CommandView command, Moment now)
+    CommandResult IStateFeature.Execute(in EncodedCommand command, CommandContext context)
     {
-        var fields = command.Fields;
-        var request = TopicRequest.Read(command.Kind, ref fields);
-        var clockMs = command.Head.ClockMs.GetValueOrDefault();
+        var fields = command.FieldReader;
+        var request = TopicCommandFields.Read(command.Kind, ref fields);
+        var wallClockMs = command.Header.WallClockMs.GetValueOrDefault();
         if (command.Kind == CommandKind.Publish)
         {
-            var digest = request.Key.IsEmpty ? 0 : Answer.DigestOf(command.Body);
-            return Publish(request, digest, clockMs, now);
+            var digest = request.IdempotencyKey.IsEmpty ? 0 : StoredResponse.ComputeDigest(command.Body);
+            return Publish(request, digest, wallClockMs, context);
         }
 
         if (command.Kind == CommandKind.SetTopic)
         {
-            return Set(request, clockMs, now);
+            return CreateOrUpdate(request, wallClockMs, context);
         }
 
-        if (_topics.Find(request.Name) is not { } topic || (request.Id != 0 && request.Id != topic.Row.Id))
+        if (_topics.Find(request.Name) is not { } topic || (request.TopicId != 0 && request.TopicId != topic.Row.Id))
         {
-            return CommandResult.Of(CommandStatus.NotFound);
+            return CommandResult.FromStatus(CommandStatus.NotFound);
         }
 
         return command.Kind switch
         {
-            CommandKind.RemoveTopic => CommandResult.Of(Remove(topic)),
-            CommandKind.MoveReader => Move(topic, request, now),
-            CommandKind.SkipMessage => CommandResult.Of(Skip(topic, request.Offset)),
-            CommandKind.CheckpointPart => AddPart(topic, request, now),
-            _ => CommandResult.Of(Seal(topic, request, now.TimeMs)),
+            CommandKind.RemoveTopic => CommandResult.FromStatus(Remove(topic)),
+            CommandKind.SetConsumerOffset => SetConsumerOffset(topic, request, context),
+            CommandKind.SkipMessage => CommandResult.FromStatus(SkipMessage(topic, request.Offset)),
+            CommandKind.CheckpointPart => AddCheckpointPart(topic, request, context),
+            _ => CommandResult.FromStatus(SealCheckpoint(topic, request, context.TimeMs)),
         };
     }
 
@@ -87,365 +87,418 @@ public sealed partial class TopicTable : IStateFeature
     /// Gives each topic a new ID, so that cursors from before a restore are rejected.
     /// </summary>
     /// <param name="position">The first of as many unused log positions as there are topics.</param>
-    /// <param name="clockMs">The time of the restore, in Unix milliseconds.</param>
-    internal void Renew(ulong position, long clockMs)
+    /// <param name="wallClockMs">The time of the restore, in Unix milliseconds.</param>
+    internal void RegenerateIds(ulong position, long wallClockMs)
     {
-        foreach (var topic in _topics.After(""))
+        foreach (var topic in _topics.EnumerateAfter(""))
         {
-            _content.Replace(ref topic.Row, topic.Row with { Id = TopicIds.Of(position++, clockMs) });
+            _contentHash.Replace(ref topic.Row, topic.Row with { Id = TopicIds.Create(position++, wallClockMs) });
         }
     }
 
     /// <summary>Appends messages, or tells what the key got before. Refusals come first.</summary>
-    private CommandResult Publish(in TopicRequest request, ulong digest, long clockMs, Moment now)
+    private CommandResult Publish(in TopicCommandFields request, ulong digest, long wallClockMs, CommandContext context)
     {
         var topic = _topics.Find(request.Name);
-        if (topic?.Keys is { } keys && !request.Key.IsEmpty && keys.TryFind(request.Key, now.TimeMs, out var known))
+        if (
+            topic?.Keys is { } keys
+            && !request.IdempotencyKey.IsEmpty
+            && keys.TryFind(request.IdempotencyKey, context.TimeMs, out var keyRecord)
+        )
         {
-            return known.Read().Request.Packed == digest
-                ? GivenBefore(known, request.Count)
-                : CommandResult.Of(CommandStatus.KeyReused) with
+            return keyRecord.Read().Request.PackedValue == digest
+                ? CreateReplayedResult(keyRecord, request.Count)
+                : CommandResult.FromStatus(CommandStatus.IdempotencyKeyReused) with
                 {
-                    KeyExpiresMs = known.ExpiresMs,
+                    KeyExpiresAtMs = keyRecord.ExpiresAtMs,
                 };
         }
 
-        if (topic is null && !request.Flag)
+        if (topic is null && !request.OptionFlag)
         {
-            return CommandResult.Of(CommandStatus.NotFound);
+            return CommandResult.FromStatus(CommandStatus.NotFound);
         }
 
-        var full = _keys.CheckQuota(request.Key, now)
-            ?? (topic is null ? CheckTopicQuota(request.Name.Length, now) : null)
-            ?? ReserveForMessages(topic, request, now);
-        if (full is { } rejection)
+        var quotaResult = _keys.CheckQuota(request.IdempotencyKey, context)
+            ?? (topic is null ? CheckTopicQuota(request.Name.Length, context) : null)
+            ?? ReserveForMessages(topic, request, context);
+        if (quotaResult is { } rejection)
         {
             return rejection;
         }
 
-        topic ??= AddNew(Encoding.ASCII.GetString(request.Name), limits: default, clockMs, now);
-        var first = topic.Messages.Next;
-        Append(topic, request, clockMs, now);
-        var excess = Excess(topic, 0, 0, now.TimeMs).Messages;
+        topic ??= AddNew(Encoding.ASCII.GetString(request.Name), retention: default, wallClockMs, context);
+        var first = topic.Messages.NextOffset;
+        Append(topic, request, wallClockMs, context);
+        var excess = ComputeRetentionExcess(topic, 0, 0, context.TimeMs).Messages;
         if (excess > 0 || topic.Messages.Count == request.Count)
         {
-            LetGo(topic, excess); // Otherwise the first message is the one that it was.
+            TrimMessages(topic, excess); // Otherwise the first message is the one that it was.
         }
 
         return new CommandResult
         {
             Status = CommandStatus.Ok,
-            First = first,
-            Last = topic.Last,
+            FirstValue = first,
+            LastValue = topic.LastOffset,
             Step = 1,
-            KeyExpiresMs = Keep(topic, request.Key, digest, first, now),
+            KeyExpiresAtMs = StoreIdempotencyKey(topic, request.IdempotencyKey, digest, first, context),
         };
     }
 
-    private CommandResult? CheckTopicQuota(int nameLength, Moment now) =>
-        _quotas.Check(Resource.Topics, now.User, Footprint.Topic(nameLength));
+    private CommandResult? CheckTopicQuota(int nameLength, CommandContext context) =>
+        _quotas.CheckQuota(QuotaResource.Topics, context.User, MemoryFootprint.ForTopic(nameLength));
 
-    private void Append(Topic topic, in TopicRequest request, long clockMs, Moment now)
+    private void Append(Topic topic, in TopicCommandFields request, long wallClockMs, CommandContext context)
     {
-        var reader = new ByteReader(request.Content);
-        var before = topic.Messages.Bytes;
-        for (var left = request.Count; left > 0; left--)
+        var reader = new ByteReader(request.Payload);
+        var bytesBefore = topic.Messages.Bytes;
+        for (var remaining = request.Count; remaining > 0; remaining--)
         {
-            TopicRequest.ReadMessage(ref reader, out var type, out var data);
+            TopicCommandFields.ReadMessage(ref reader, out var type, out var data);
             _scratch.Clear();
-            StoredMessage.Write(_scratch, topic.Messages.Next, clockMs, now.TimeMs, now.Owner, type, data);
-            Add(topic, ContentHash.Of(_scratch.Written, topic.Seed));
-            topic.Messages.Add(_scratch.Written);
+            StoredMessage.Write(
+                _scratch,
+                topic.Messages.NextOffset,
+                wallClockMs,
+                context.TimeMs,
+                context.OwnerId,
+                type,
+                data
+            );
+            AddHashes(topic, ContentHash.Compute(_scratch.WrittenSpan, topic.HashSeed));
+            topic.Messages.Add(_scratch.WrittenSpan);
         }
 
-        AddBytes(topic, now.Owner, topic.Messages.Bytes - before);
-        _changed.Add(topic.Row.Name);
+        ChargeBytes(topic, context.OwnerId, topic.Messages.Bytes - bytesBefore);
+        _changedTopics.Add(topic.Row.Name);
     }
 
     /// <summary>
     /// Creates a topic, finds it created just so, or gives it other limits, which may let messages go at once.
     /// </summary>
-    private CommandResult Set(in TopicRequest request, long clockMs, Moment now)
+    private CommandResult CreateOrUpdate(in TopicCommandFields request, long wallClockMs, CommandContext context)
     {
         var name = Encoding.ASCII.GetString(request.Name);
-        if (request.Flag && !now.IsAdminOf(name))
+        if (request.OptionFlag && !context.IsAdminOf(name))
         {
-            return CommandResult.Of(CommandStatus.Forbidden);
+            return CommandResult.FromStatus(CommandStatus.Forbidden);
         }
 
         if (_topics.Find(request.Name) is not { } topic)
         {
-            return request.Flag ? CommandResult.Of(CommandStatus.NotFound) : Create(name, request.Limits, clockMs, now);
+            return request.OptionFlag
+                ? CommandResult.FromStatus(CommandStatus.NotFound)
+                : Create(name, request.Retention, wallClockMs, context);
         }
 
-        if (!request.Flag)
+        if (!request.OptionFlag)
         {
-            return CommandResult.Of(topic.Row.Limits == request.Limits ? CommandStatus.Ok : CommandStatus.Differs) with
+            return CommandResult.FromStatus(
+                topic.Row.Retention == request.Retention ? CommandStatus.Ok : CommandStatus.ConfigurationMismatch
+            ) with
             {
-                Existed = true,
+                AlreadyExisted = true,
             };
         }
 
-        _content.Replace(ref topic.Row, topic.Row with { Limits = request.Limits });
-        LetGo(topic, Excess(topic, 0, 0, now.TimeMs).Messages);
-        return CommandResult.Of(CommandStatus.Ok) with { Existed = true };
+        _contentHash.Replace(ref topic.Row, topic.Row with { Retention = request.Retention });
+        TrimMessages(topic, ComputeRetentionExcess(topic, 0, 0, context.TimeMs).Messages);
+        return CommandResult.FromStatus(CommandStatus.Ok) with { AlreadyExisted = true };
     }
 
-    private CommandResult Create(string name, TopicLimits limits, long clockMs, Moment now)
+    private CommandResult Create(string name, TopicRetention retention, long wallClockMs, CommandContext context)
     {
         // The write permission is enough for the topic of a replica. That topic trims only what a checkpoint covers,
         // and a writer can already create topics by publishing, and save checkpoints.
-        if (!limits.OnlyCovered && !now.IsAdminOf(name))
+        if (!retention.RequireCheckpoint && !context.IsAdminOf(name))
         {
-            return CommandResult.Of(CommandStatus.Forbidden);
+            return CommandResult.FromStatus(CommandStatus.Forbidden);
         }
 
-        if (CheckTopicQuota(name.Length, now) is { } full)
+        if (CheckTopicQuota(name.Length, context) is { } rejection)
         {
-            return full;
+            return rejection;
         }
 
-        AddNew(name, limits, clockMs, now);
-        return CommandResult.Of(CommandStatus.Ok);
+        AddNew(name, retention, wallClockMs, context);
+        return CommandResult.FromStatus(CommandStatus.Ok);
     }
 
     private CommandStatus Remove(Topic topic)
     {
         if (topic.Keys is { } keys)
         {
-            _keys.Drop(keys);
+            _keys.RemoveTable(keys);
         }
 
-        _content.Remove(topic.Row);
-        _content.Remove(topic.Content);
-        _quotas.Refund(Resource.Topics, topic.Row.Owner, Footprint.Topic(topic.Row.Name.Length));
-        foreach (var checkpoint in topic.Checkpoints.Append(topic.Upload).OfType<Checkpoint>())
+        _contentHash.Remove(topic.Row);
+        _contentHash.Remove(topic.HashSum);
+        _quotas.Refund(QuotaResource.Topics, topic.Row.OwnerId, MemoryFootprint.ForTopic(topic.Row.Name.Length));
+        foreach (var checkpoint in topic.Checkpoints.Append(topic.PendingCheckpoint).OfType<Checkpoint>())
         {
-            Refund(topic, checkpoint);
+            RefundCheckpoint(topic, checkpoint);
         }
 
         foreach (var (owner, bytes) in topic.BytesByOwner)
         {
-            _quotas.Refund(Resource.Messages, owner, Footprint.Messages(bytes));
+            _quotas.Refund(QuotaResource.Messages, owner, MemoryFootprint.ForMessages(bytes));
         }
 
-        foreach (var (name, consumer) in topic.Readers)
+        foreach (var (name, consumer) in topic.Consumers)
         {
-            _quotas.Refund(Resource.Consumers, consumer.Owner, Footprint.Consumer(name.Length));
+            _quotas.Refund(QuotaResource.Consumers, consumer.OwnerId, MemoryFootprint.ForConsumer(name.Length));
         }
 
-        _covered.Remove(topic.Row.Name);
-        if (topic.Due is { } due)
+        _trimmableTopics.Remove(topic.Row.Name);
+        if (topic.NextExpiry is { } expiry)
         {
-            _aging.Remove(due);
+            _expiryQueue.Remove(expiry);
         }
 
         _topics.Remove(topic.Row.Name);
-        _changed.Add(topic.Row.Name);
+        _changedTopics.Add(topic.Row.Name);
         return CommandStatus.Ok;
     }
 
     /// <summary>Creates a consumer, moves its cursor, or removes it if the offset is 0.</summary>
-    private CommandResult Move(Topic topic, in TopicRequest request, Moment now)
+    private CommandResult SetConsumerOffset(Topic topic, in TopicCommandFields request, CommandContext context)
     {
-        if (request.Offset > topic.Messages.Next)
+        if (request.Offset > topic.Messages.NextOffset)
         {
-            return CommandResult.Of(CommandStatus.NoMessage); // The consumer would skip messages that are not published yet.
+            return CommandResult.FromStatus(CommandStatus.MessageNotFound); // The consumer would skip messages that are not published yet.
         }
 
-        var name = Encoding.ASCII.GetString(request.Reader);
-        if (!topic.Readers.TryGetValue(name, out var consumer))
+        var name = Encoding.ASCII.GetString(request.ConsumerName);
+        if (!topic.Consumers.TryGetValue(name, out var consumer))
         {
             if (request.Offset == 0)
             {
-                return CommandResult.Of(CommandStatus.NoMessage);
+                return CommandResult.FromStatus(CommandStatus.MessageNotFound);
             }
 
-            if (_quotas.Check(Resource.Consumers, now.User, Footprint.Consumer(name.Length)) is { } full)
+            if (
+                _quotas.CheckQuota(QuotaResource.Consumers, context.User, MemoryFootprint.ForConsumer(name.Length)) is
+                { } rejection
+            )
             {
-                return full;
+                return rejection;
             }
 
-            AddConsumer(topic, name, new Consumer(request.Offset, now.Owner));
-            return CommandResult.Of(CommandStatus.Ok);
+            AddConsumer(topic, name, new ConsumerState(request.Offset, context.OwnerId));
+            return CommandResult.FromStatus(CommandStatus.Ok);
         }
 
-        if (!request.Flag && request.Offset <= consumer.Next && request.Offset > 0)
+        if (!request.OptionFlag && request.Offset <= consumer.NextOffset && request.Offset > 0)
         {
-            return CommandResult.Of(CommandStatus.Ok); // An acknowledgment that arrived late.
+            return CommandResult.FromStatus(CommandStatus.Ok); // An acknowledgment that arrived late.
         }
 
-        topic.Readers.Remove(name);
-        Remove(topic, HashOf(topic, name, consumer));
-        _quotas.Refund(Resource.Consumers, consumer.Owner, Footprint.Consumer(name.Length));
+        topic.Consumers.Remove(name);
+        RemoveHashes(topic, ComputeHash(topic, name, consumer));
+        _quotas.Refund(QuotaResource.Consumers, consumer.OwnerId, MemoryFootprint.ForConsumer(name.Length));
         if (request.Offset > 0)
         {
-            AddConsumer(topic, name, consumer with { Next = request.Offset });
+            AddConsumer(topic, name, consumer with { NextOffset = request.Offset });
         }
 
-        return CommandResult.Of(CommandStatus.Ok);
+        return CommandResult.FromStatus(CommandStatus.Ok);
     }
 
-    private void AddConsumer(Topic topic, string name, Consumer consumer)
+    private void AddConsumer(Topic topic, string name, ConsumerState consumer)
     {
-        topic.Readers.Add(name, consumer);
-        Add(topic, HashOf(topic, name, consumer));
-        _quotas.Charge(Resource.Consumers, consumer.Owner, Footprint.Consumer(name.Length));
+        topic.Consumers.Add(name, consumer);
+        AddHashes(topic, ComputeHash(topic, name, consumer));
+        _quotas.Charge(QuotaResource.Consumers, consumer.OwnerId, MemoryFootprint.ForConsumer(name.Length));
     }
 
-    private CommandStatus Skip(Topic topic, long offset)
+    private CommandStatus SkipMessage(Topic topic, long offset)
     {
-        if (offset < topic.Messages.First || offset >= topic.Messages.Next)
+        if (offset < topic.Messages.FirstOffset || offset >= topic.Messages.NextOffset)
         {
-            return CommandStatus.NoMessage;
+            return CommandStatus.MessageNotFound;
         }
 
         if (topic.Checkpoints.Count > 0 && offset <= topic.Checkpoints[^1].Offset)
         {
-            return topic.Skipped.Contains(offset) ? CommandStatus.Ok : CommandStatus.CheckpointOld; // A replica has applied it.
+            return topic.SkippedOffsets.Contains(offset) ? CommandStatus.Ok : CommandStatus.CheckpointOutdated; // A replica has applied it.
         }
 
-        if (topic.Skipped.Add(offset))
+        if (topic.SkippedOffsets.Add(offset))
         {
-            Add(topic, HashOf(topic, offset));
-            _changed.Add(topic.Row.Name);
+            AddHashes(topic, ComputeHash(topic, offset));
+            _changedTopics.Add(topic.Row.Name);
         }
 
         return CommandStatus.Ok;
     }
 
-    private CommandResult AddPart(Topic topic, in TopicRequest request, Moment now)
+    private CommandResult AddCheckpointPart(Topic topic, in TopicCommandFields request, CommandContext context)
     {
-        var coming = request.Count == 0 ? null : topic.Upload;
-        if (request.Count > 0 && (coming?.Upload != request.Upload || coming.Records.Count != request.Count))
+        var pendingUpload = request.Count == 0 ? null : topic.PendingCheckpoint;
+        if (
+            request.Count > 0
+            && (pendingUpload?.UploadId != request.UploadId || pendingUpload.PartRecords.Count != request.Count)
+        )
         {
-            return CommandResult.Of(CommandStatus.CheckpointLost);
+            return CommandResult.FromStatus(CommandStatus.CheckpointIncomplete);
         }
 
-        long bytes = Checkpoint.HeadBytes + request.Content.Length;
-        if ((coming?.Bytes ?? 0) + bytes > TopicRules.MaxCheckpointBytes + TopicRules.MaxPartBytes)
+        long bytes = Checkpoint.HeaderBytes + request.Payload.Length;
+        if ((pendingUpload?.Bytes ?? 0) + bytes > TopicRules.MaxCheckpointBytes + TopicRules.MaxCheckpointPartBytes)
         {
-            return CommandResult.Of(CommandStatus.MessagesFull);
+            return CommandResult.FromStatus(CommandStatus.MessageQuotaExceeded);
         }
 
         if (
-            _quotas.Check(Resource.Topics, now.User, Footprint.CheckpointPart, CheckpointExtraPercent) is
+            _quotas.CheckQuota(
+                QuotaResource.Topics,
+                context.User,
+                MemoryFootprint.CheckpointPart,
+                CheckpointExtraPercent
+            ) is
             { } tooManyParts
         )
         {
             return tooManyParts;
         }
 
-        if (coming is null && topic.Upload is { } abandoned)
+        if (pendingUpload is null && topic.PendingCheckpoint is { } abandoned)
         {
             // Part 0 replaces the unfinished upload, which frees the parts that this user sent.
-            bytes -= abandoned.Records.Where(part => Checkpoint.OwnerOf(part) == now.Owner).Sum(part => part.Length);
+            bytes -= abandoned
+                .PartRecords.Where(part => Checkpoint.ReadOwnerId(part) == context.OwnerId)
+                .Sum(part => part.Length);
         }
 
         // Trimming covered messages comes first. Only what still does not fit may exceed the quota.
         if (
-            Reserve(topic, bytes, now) is not null
-            && _quotas.Check(Resource.Messages, now.User, Footprint.Messages(bytes), CheckpointExtraPercent) is { } full
+            ReserveBytes(topic, bytes, context) is not null
+            && _quotas.CheckQuota(
+                QuotaResource.Messages,
+                context.User,
+                MemoryFootprint.ForMessages(bytes),
+                CheckpointExtraPercent
+            )
+                is { } rejection
         )
         {
-            return full;
+            return rejection;
         }
 
-        if (coming is null)
+        if (pendingUpload is null)
         {
-            DropUpload(topic);
+            DiscardPendingCheckpoint(topic);
         }
 
-        var record = Checkpoint.RecordOf(_scratch, request.Upload, request.Count, now.Owner, request.Content);
-        AddPart(topic, request.Upload, record);
-        return CommandResult.Of(CommandStatus.Ok);
+        var record = Checkpoint.CreatePartRecord(
+            _scratch,
+            request.UploadId,
+            request.Count,
+            context.OwnerId,
+            request.Payload
+        );
+        AddCheckpointPart(topic, request.UploadId, record);
+        return CommandResult.FromStatus(CommandStatus.Ok);
     }
 
-    private void AddPart(Topic topic, ulong upload, byte[] record)
+    private void AddCheckpointPart(Topic topic, ulong uploadId, byte[] record)
     {
-        topic.Upload ??= new Checkpoint(upload, Offset: 0);
-        Add(topic, topic.Upload.Add(record, topic.Seed));
-        AddBytes(topic, Checkpoint.OwnerOf(record), record.Length);
-        _quotas.Charge(Resource.Topics, Checkpoint.OwnerOf(record), Footprint.CheckpointPart);
+        topic.PendingCheckpoint ??= new Checkpoint(uploadId, Offset: 0);
+        AddHashes(topic, topic.PendingCheckpoint.AddPart(record, topic.HashSeed));
+        ChargeBytes(topic, Checkpoint.ReadOwnerId(record), record.Length);
+        _quotas.Charge(QuotaResource.Topics, Checkpoint.ReadOwnerId(record), MemoryFootprint.CheckpointPart);
     }
 
-    private CommandStatus Seal(Topic topic, in TopicRequest request, long timeMs)
+    private CommandStatus SealCheckpoint(Topic topic, in TopicCommandFields request, long timeMs)
     {
-        if (topic.Upload is not { } upload || upload.Upload != request.Upload || upload.Records.Count != request.Count)
+        if (
+            topic.PendingCheckpoint is not { } upload
+            || upload.UploadId != request.UploadId
+            || upload.PartRecords.Count != request.Count
+        )
         {
-            return CommandStatus.CheckpointLost;
+            return CommandStatus.CheckpointIncomplete;
         }
 
-        if (request.Offset > topic.Last)
+        if (request.Offset > topic.LastOffset)
         {
-            return CommandStatus.NoMessage;
+            return CommandStatus.MessageNotFound;
         }
 
         if (topic.Checkpoints.Count > 0 && request.Offset <= topic.Checkpoints[^1].Offset)
         {
-            DropUpload(topic);
-            return request.Offset == topic.Checkpoints[^1].Offset ? CommandStatus.Ok : CommandStatus.CheckpointOld; // The same one, sent again.
+            DiscardPendingCheckpoint(topic);
+            return request.Offset == topic.Checkpoints[^1].Offset ? CommandStatus.Ok : CommandStatus.CheckpointOutdated; // The same one, sent again.
         }
 
-        if (request.Offset < topic.Messages.First - 1)
+        if (request.Offset < topic.Messages.FirstOffset - 1)
         {
-            return CommandStatus.NoMessage; // Whoever started from it would miss the messages that went behind it.
+            return CommandStatus.MessageNotFound; // Whoever started from it would miss the messages that went behind it.
         }
 
-        Seal(topic, upload, request.Offset);
+        SealCheckpoint(topic, upload, request.Offset);
         if (topic.Checkpoints.Count > 2)
         {
             var oldest = topic.Checkpoints[0];
             topic.Checkpoints.RemoveAt(0);
-            Remove(topic, oldest.Content + HashOf(topic, oldest));
-            Refund(topic, oldest);
+            RemoveHashes(topic, oldest.HashSum + ComputeHash(topic, oldest));
+            RefundCheckpoint(topic, oldest);
         }
 
-        LetGo(topic, Excess(topic, 0, 0, timeMs).Messages);
+        TrimMessages(topic, ComputeRetentionExcess(topic, 0, 0, timeMs).Messages);
         return CommandStatus.Ok;
     }
 
-    private void Seal(Topic topic, Checkpoint upload, long offset)
+    private void SealCheckpoint(Topic topic, Checkpoint upload, long offset)
     {
         var @sealed = upload with { Offset = offset };
         topic.Checkpoints.Add(@sealed);
-        topic.Upload = null;
-        Add(topic, HashOf(topic, @sealed));
+        topic.PendingCheckpoint = null;
+        AddHashes(topic, ComputeHash(topic, @sealed));
     }
 
-    private void DropUpload(Topic topic)
+    private void DiscardPendingCheckpoint(Topic topic)
     {
-        if (topic.Upload is { } upload)
+        if (topic.PendingCheckpoint is { } upload)
         {
-            Remove(topic, upload.Content);
-            Refund(topic, upload);
-            topic.Upload = null;
+            RemoveHashes(topic, upload.HashSum);
+            RefundCheckpoint(topic, upload);
+            topic.PendingCheckpoint = null;
         }
     }
 
     /// <summary>
     /// How many of the first messages the topic's limits let go when so much is added; the newest one stays.
     /// </summary>
-    private static (int Messages, long Bytes) Excess(Topic topic, int added, long addedBytes, long timeMs)
+    private static (int Messages, long Bytes) ComputeRetentionExcess(
+        Topic topic,
+        int added,
+        long addedBytes,
+        long timeMs
+    )
     {
-        var (log, limits) = (topic.Messages, topic.Row.Limits);
-        if (limits is { MaxMessages: 0, MaxBytes: 0, MaxAgeMs: 0 })
+        var (log, retention) = (topic.Messages, topic.Row.Retention);
+        if (retention is { MaxMessages: 0, MaxBytes: 0, MaxAgeMs: 0 })
         {
             return default;
         }
 
         var (count, bytes) = (0, 0L);
-        while (count < log.Count && log.First + count <= topic.MayGoUpTo)
+        while (count < log.Count && log.FirstOffset + count <= topic.MaxTrimmableOffset)
         {
-            var record = log[log.First + count].Span;
-            var left = log.Count - count + added;
-            var isTooMuch =
-                left > 1
+            var record = log[log.FirstOffset + count].Span;
+            var remaining = log.Count - count + added;
+            var exceedsRetention =
+                remaining > 1
                 && (
-                    (limits.MaxMessages > 0 && left > limits.MaxMessages)
-                    || (limits.MaxBytes > 0 && log.Bytes - bytes + addedBytes > limits.MaxBytes)
+                    (retention.MaxMessages > 0 && remaining > retention.MaxMessages)
+                    || (retention.MaxBytes > 0 && log.Bytes - bytes + addedBytes > retention.MaxBytes)
                 );
-            if (!isTooMuch && (limits.MaxAgeMs == 0 || StoredMessage.TimeOf(record) + limits.MaxAgeMs > timeMs))
+            if (
+                !exceedsRetention
+                && (retention.MaxAgeMs == 0 || StoredMessage.ReadTimeMs(record) + retention.MaxAgeMs > timeMs)
+            )
             {
                 break;
             }
@@ -459,39 +512,42 @@ public sealed partial class TopicTable : IStateFeature
 
     /// <summary>Checks that new messages fit the quota. What retention would trim for them counts as free.</summary>
     /// <returns>The result that rejects the command, or null if the messages fit.</returns>
-    private CommandResult? ReserveForMessages(Topic? topic, in TopicRequest request, Moment now)
+    private CommandResult? ReserveForMessages(Topic? topic, in TopicCommandFields request, CommandContext context)
     {
-        long bytes = request.Content.Length + (request.Count * StoredMessage.MaxHeadBytes);
+        long bytes = request.Payload.Length + (request.Count * StoredMessage.MaxHeaderBytes);
         if (topic is null)
         {
-            return Reserve(topic, bytes, now);
+            return ReserveBytes(topic, bytes, context);
         }
 
-        var (excess, freed) = Excess(topic, request.Count, request.Content.Length, now.TimeMs);
+        var (excess, freed) = ComputeRetentionExcess(topic, request.Count, request.Payload.Length, context.TimeMs);
         if (topic.Checkpoints.Count > 0)
         {
-            LetGo(topic, excess); // A checkpoint covers them, so they may be trimmed even if the command is rejected.
-            return Reserve(topic, bytes, now);
+            TrimMessages(topic, excess); // A checkpoint covers them, so they may be trimmed even if the command is rejected.
+            return ReserveBytes(topic, bytes, context);
         }
 
         // Trimming another user's messages frees the cluster's quota, but not this user's share.
-        var ownBytes = bytes - BytesOwnedBy(now.Owner, topic, excess);
-        if (_quotas.CheckUser(Resource.Messages, now.User, Footprint.Messages(ownBytes)) is { } full)
+        var ownBytes = bytes - CountBytesOwnedBy(context.OwnerId, topic, excess);
+        if (
+            _quotas.CheckUserQuota(QuotaResource.Messages, context.User, MemoryFootprint.ForMessages(ownBytes)) is
+            { } rejection
+        )
         {
-            return full;
+            return rejection;
         }
 
-        return Reserve(topic, bytes - freed, now with { User = null });
+        return ReserveBytes(topic, bytes - freed, context with { User = null });
     }
 
     /// <summary>Returns the bytes that an owner has among the oldest messages of a topic.</summary>
-    private static long BytesOwnedBy(ulong owner, Topic topic, int messageCount)
+    private static long CountBytesOwnedBy(ulong owner, Topic topic, int messageCount)
     {
         long bytes = 0;
-        for (var offset = topic.Messages.First; offset < topic.Messages.First + messageCount; offset++)
+        for (var offset = topic.Messages.FirstOffset; offset < topic.Messages.FirstOffset + messageCount; offset++)
         {
             var record = topic.Messages[offset].Span;
-            bytes += StoredMessage.OwnerOf(record) == owner ? record.Length : 0;
+            bytes += StoredMessage.ReadOwnerId(record) == owner ? record.Length : 0;
         }
 
         return bytes;
@@ -502,22 +558,32 @@ public sealed partial class TopicTable : IStateFeature
     /// This topic is trimmed first. For a user's share, only that user's own messages in this topic are trimmed.
     /// </remarks>
     /// <returns>The result that rejects the command, or null if the bytes fit.</returns>
-    private CommandResult? Reserve(Topic? topic, long bytes, Moment now)
+    private CommandResult? ReserveBytes(Topic? topic, long bytes, CommandContext context)
     {
-        while (_quotas.Check(Resource.Messages, now.User, Footprint.Messages(bytes)) is { } full)
+        while (
+            _quotas.CheckQuota(QuotaResource.Messages, context.User, MemoryFootprint.ForMessages(bytes))
+                is { } rejection
+        )
         {
-            var isCovered = topic is not null && _covered.Contains(topic.Row.Name);
-            if (isCovered && (!full.IsUserQuota || BytesOwnedBy(now.Owner, topic!, messageCount: 1) > 0))
+            var isTrimmable = topic is not null && _trimmableTopics.Contains(topic.Row.Name);
+            if (
+                isTrimmable
+                && (!rejection.IsUserQuotaExceeded || CountBytesOwnedBy(context.OwnerId, topic!, messageCount: 1) > 0)
+            )
             {
-                LetGo(topic!, 1);
+                TrimMessages(topic!, 1);
             }
-            else if (!full.IsUserQuota && _covered.Min is { } name && _topics.TryGet(name, out var other))
+            else if (
+                !rejection.IsUserQuotaExceeded
+                && _trimmableTopics.Min is { } name
+                && _topics.TryGet(name, out var other)
+            )
             {
-                LetGo(other, 1);
+                TrimMessages(other, 1);
             }
             else
             {
-                return full;
+                return rejection;
             }
         }
 
@@ -525,35 +591,35 @@ public sealed partial class TopicTable : IStateFeature
     }
 
     /// <summary>Accounts for messages or checkpoint parts that were added, or removed if negative.</summary>
-    private void AddBytes(Topic topic, ulong owner, long bytes)
+    private void ChargeBytes(Topic topic, ulong owner, long bytes)
     {
-        _quotas.Charge(Resource.Messages, owner, Footprint.Messages(bytes));
+        _quotas.Charge(QuotaResource.Messages, owner, MemoryFootprint.ForMessages(bytes));
         if ((CollectionsMarshal.GetValueRefOrAddDefault(topic.BytesByOwner, owner, out _) += bytes) == 0)
         {
             topic.BytesByOwner.Remove(owner);
         }
     }
 
-    private void Refund(Topic topic, Checkpoint checkpoint)
+    private void RefundCheckpoint(Topic topic, Checkpoint checkpoint)
     {
-        foreach (var part in checkpoint.Records)
+        foreach (var part in checkpoint.PartRecords)
         {
-            AddBytes(topic, Checkpoint.OwnerOf(part), -part.Length);
-            _quotas.Refund(Resource.Topics, Checkpoint.OwnerOf(part), Footprint.CheckpointPart);
+            ChargeBytes(topic, Checkpoint.ReadOwnerId(part), -part.Length);
+            _quotas.Refund(QuotaResource.Topics, Checkpoint.ReadOwnerId(part), MemoryFootprint.CheckpointPart);
         }
     }
 
-    private void LetGo(Topic topic, int count)
+    private void TrimMessages(Topic topic, int count)
     {
         var log = topic.Messages;
-        for (var left = count; left > 0; left--)
+        for (var remaining = count; remaining > 0; remaining--)
         {
-            var record = log[log.First].Span;
-            Remove(topic, ContentHash.Of(record, topic.Seed));
-            AddBytes(topic, StoredMessage.OwnerOf(record), -record.Length);
-            if (topic.Skipped.Remove(log.First))
+            var record = log[log.FirstOffset].Span;
+            RemoveHashes(topic, ContentHash.Compute(record, topic.HashSeed));
+            ChargeBytes(topic, StoredMessage.ReadOwnerId(record), -record.Length);
+            if (topic.SkippedOffsets.Remove(log.FirstOffset))
             {
-                Remove(topic, HashOf(topic, log.First));
+                RemoveHashes(topic, ComputeHash(topic, log.FirstOffset));
             }
 
             log.RemoveFirst();
@@ -561,113 +627,138 @@ public sealed partial class TopicTable : IStateFeature
 
         if (count > 0)
         {
-            _content.Replace(ref topic.Row, topic.Row with { First = log.First });
+            _contentHash.Replace(ref topic.Row, topic.Row with { FirstOffset = log.FirstOffset });
         }
 
-        Schedule(topic);
+        UpdateTrimSchedule(topic);
     }
 
     /// <summary>
     /// Notes when the first message of a topic goes by its age, if one does, and whether it may go to make room.
     /// </summary>
-    private void Schedule(Topic topic)
+    private void UpdateTrimSchedule(Topic topic)
     {
-        var (log, maxAgeMs) = (topic.Messages, topic.Row.Limits.MaxAgeMs);
-        var mayGo = log.Count > 0 && log.First <= topic.MayGoUpTo;
-        _ = mayGo && topic.Checkpoints.Count > 0 ? _covered.Add(topic.Row.Name) : _covered.Remove(topic.Row.Name);
-        Due? due =
-            mayGo && maxAgeMs > 0
-                ? new Due(StoredMessage.TimeOf(log[log.First].Span) + maxAgeMs, topic.Row.Name)
+        var (log, maxAgeMs) = (topic.Messages, topic.Row.Retention.MaxAgeMs);
+        var canTrim = log.Count > 0 && log.FirstOffset <= topic.MaxTrimmableOffset;
+        _ =
+            canTrim && topic.Checkpoints.Count > 0
+                ? _trimmableTopics.Add(topic.Row.Name)
+                : _trimmableTopics.Remove(topic.Row.Name);
+        ExpiryEntry? expiry =
+            canTrim && maxAgeMs > 0
+                ? new ExpiryEntry(StoredMessage.ReadTimeMs(log[log.FirstOffset].Span) + maxAgeMs, topic.Row.Name)
                 : null;
-        if (due == topic.Due)
+        if (expiry == topic.NextExpiry)
         {
             return;
         }
 
-        if (topic.Due is { } before)
+        if (topic.NextExpiry is { } previous)
         {
-            _aging.Remove(before);
+            _expiryQueue.Remove(previous);
         }
 
-        if (due is { } next)
+        if (expiry is { } next)
         {
-            _aging.Add(next);
+            _expiryQueue.Add(next);
         }
 
-        topic.Due = due;
+        topic.NextExpiry = expiry;
     }
 
-    private Topic AddNew(string name, TopicLimits limits, long clockMs, Moment now) =>
-        Add(new TopicRow(name, TopicIds.Of(now.Position, clockMs), First: 1, limits, now.Owner));
+    private Topic AddNew(string name, TopicRetention retention, long wallClockMs, CommandContext context) =>
+        Add(
+            new TopicRow(
+                name,
+                TopicIds.Create(context.Position, wallClockMs),
+                FirstOffset: 1,
+                retention,
+                context.OwnerId
+            )
+        );
 
     private Topic Add(TopicRow row)
     {
         var topic = new Topic(row);
         _topics.Add(row.Name, topic);
-        _content.Add(row);
-        _quotas.Charge(Resource.Topics, row.Owner, Footprint.Topic(row.Name.Length));
-        topic.Messages.StartAt(row.First);
-        _changed.Add(row.Name);
+        _contentHash.Add(row);
+        _quotas.Charge(QuotaResource.Topics, row.OwnerId, MemoryFootprint.ForTopic(row.Name.Length));
+        topic.Messages.StartAt(row.FirstOffset);
+        _changedTopics.Add(row.Name);
         return topic;
     }
 
-    private void Add(Topic topic, ulong hashes)
+    private void AddHashes(Topic topic, ulong hashSum)
     {
-        _content.Add(hashes);
-        topic.Content += hashes;
+        _contentHash.Add(hashSum);
+        topic.HashSum += hashSum;
     }
 
-    private void Remove(Topic topic, ulong hashes)
+    private void RemoveHashes(Topic topic, ulong hashSum)
     {
-        _content.Remove(hashes);
-        topic.Content -= hashes;
+        _contentHash.Remove(hashSum);
+        topic.HashSum -= hashSum;
     }
 
     /// <summary>Keeps a key for as long as sequences do by default; 0 when there is none.</summary>
-    private long Keep(Topic topic, ReadOnlySpan<byte> key, ulong digest, long first, Moment now)
+    private long StoreIdempotencyKey(
+        Topic topic,
+        ReadOnlySpan<byte> key,
+        ulong digest,
+        long first,
+        CommandContext context
+    )
     {
         if (key.IsEmpty)
         {
             return 0;
         }
 
-        var expiresMs = now.TimeMs + RequestKey.DefaultRetentionMs;
+        var expiresAtMs = context.TimeMs + IdempotencyKeyRules.DefaultRetentionMs;
         _keys.Add(
-            topic.KeysForWriting(),
-            KeyRecord.Create(_scratch, RecordKind.TopicKey, key, new KeyedRequest(digest), first, expiresMs, now.Owner)
+            topic.GetOrCreateKeys(),
+            IdempotencyRecord.Create(
+                _scratch,
+                RecordKind.TopicKey,
+                key,
+                new RequestFingerprint(digest),
+                first,
+                expiresAtMs,
+                context.OwnerId
+            )
         );
-        return expiresMs;
+        return expiresAtMs;
     }
 
-    private static CommandResult GivenBefore(KeyRecord known, int count)
+    private static CommandResult CreateReplayedResult(IdempotencyRecord keyRecord, int count)
     {
-        var (_, first, expiresMs) = known.Read();
+        var (_, first, expiresAtMs) = keyRecord.Read();
         return new CommandResult
         {
             Status = CommandStatus.Ok,
-            First = first,
-            Last = first + count - 1,
+            FirstValue = first,
+            LastValue = first + count - 1,
             Step = 1,
-            KeyExpiresMs = expiresMs,
-            KeyRepeated = true,
+            KeyExpiresAtMs = expiresAtMs,
+            IsReplayedByKey = true,
         };
     }
 
-    private ulong HashOf(Topic topic, string name, Consumer consumer)
+    private ulong ComputeHash(Topic topic, string name, ConsumerState consumer)
     {
-        TopicsImage.WriteReader(_scratch, name, consumer);
-        return ContentHash.Of(_scratch.Written, topic.Seed);
+        TopicsSnapshotSection.WriteConsumer(_scratch, name, consumer);
+        return ContentHash.Compute(_scratch.WrittenSpan, topic.HashSeed);
     }
 
-    private ulong HashOf(Topic topic, long skipped)
+    private ulong ComputeHash(Topic topic, long skipped)
     {
-        TopicsImage.WriteSkipped(_scratch, skipped);
-        return ContentHash.Of(_scratch.Written, topic.Seed);
+        TopicsSnapshotSection.WriteSkippedOffset(_scratch, skipped);
+        return ContentHash.Compute(_scratch.WrittenSpan, topic.HashSeed);
     }
 
-    private ulong HashOf(Topic topic, Checkpoint checkpoint)
+    private ulong ComputeHash(Topic topic, Checkpoint checkpoint)
     {
-        TopicsImage.WriteSeal(_scratch, checkpoint);
-        return ContentHash.Of(_scratch.Written, topic.Seed);
+        TopicsSnapshotSection.WriteCheckpointSeal(_scratch, checkpoint);
+        return ContentHash.Compute(_scratch.WrittenSpan, topic.HashSeed);
     }
 }

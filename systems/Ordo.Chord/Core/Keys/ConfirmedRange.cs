@@ -10,7 +10,7 @@ namespace Ordo.Chord.Core.Keys;
 /// it over or have been absent for <see cref="ConfirmationDelay"/>. A leaving node uses this class to decide whether it
 /// is the last node of the ring.
 /// </remarks>
-internal sealed class ConfirmedRange(NodeContext node)
+internal sealed class ConfirmedRange(NodeContext context)
 {
     /// <summary>How long unreachable nodes are assumed to be still running.</summary>
     private static readonly TimeSpan ConfirmationDelay = TimeSpan.FromMinutes(1);
@@ -19,22 +19,22 @@ internal sealed class ConfirmedRange(NodeContext node)
     private readonly HashSet<RingId> _joiners = [];
 
     /// <summary>The exclusive start of the node's complete range.</summary>
-    private RingId _rangeStart = node.Self.Id;
+    private RingId _rangeStart = context.Self.Id;
 
-    private Instant _confirmAt = Instant.Never;
+    private Instant _confirmAt = Instant.DistantPast;
 
     /// <summary>The exclusive start of the confirmed part. It never lies before the start of the range.</summary>
-    public RingId Start { get; private set; } = node.Self.Id;
+    public RingId Start { get; private set; } = context.Self.Id;
 
-    public bool IsWholeRing => Start == node.Self.Id;
+    public bool IsWholeRing => Start == context.Self.Id;
 
     /// <summary>The exclusive start of the part that contains no other node, not even one that is joining.</summary>
-    public RingId StartAfterJoiners()
+    public RingId GetStartAfterJoiners()
     {
         var start = Start;
         foreach (var joiner in _joiners)
         {
-            start = Shorter(start, joiner);
+            start = GetShorterRangeStart(start, joiner);
         }
 
         return start;
@@ -49,21 +49,21 @@ internal sealed class ConfirmedRange(NodeContext node)
         }
 
         _rangeStart = rangeStart;
-        _joiners.RemoveWhere(joiner => !joiner.IsBetween(rangeStart, node.Self.Id));
-        Start = Shorter(Start, rangeStart);
+        _joiners.RemoveWhere(joiner => !joiner.IsBetween(rangeStart, context.Self.Id));
+        Start = GetShorterRangeStart(Start, rangeStart);
     }
 
     /// <summary>Sets the confirmed part to what a successor or the registry has reported.</summary>
     public void Reset(RingId start)
     {
-        Start = Shorter(start, _rangeStart);
+        Start = GetShorterRangeStart(start, _rangeStart);
         PostponeConfirmation();
     }
 
     /// <summary>Records a joining node. It may consider itself a member before this node has accepted it.</summary>
     public void OnJoining(RingId joiner)
     {
-        if (joiner.IsBetween(_rangeStart, node.Self.Id) && _joiners.Count < ChordOptions.MaxJoiners)
+        if (joiner.IsBetween(_rangeStart, context.Self.Id) && _joiners.Count < ChordOptions.MaxConcurrentJoins)
         {
             _joiners.Add(joiner);
             PostponeConfirmation();
@@ -71,29 +71,30 @@ internal sealed class ConfirmedRange(NodeContext node)
     }
 
     /// <summary>Adds the confirmed part of a node that has left, unless a gap would remain between the two.</summary>
-    public void OnHandedOver(RingId leaver, RingId leaverStart)
+    public void OnHandedOver(RingId leavingNode, RingId leavingNodeStart)
     {
-        _joiners.Remove(leaver);
-        if (leaver == Start && IsShorter(Start, leaverStart))
+        _joiners.Remove(leavingNode);
+        if (leavingNode == Start && IsShorter(Start, leavingNodeStart))
         {
-            Start = Shorter(leaverStart, _rangeStart);
+            Start = GetShorterRangeStart(leavingNodeStart, _rangeStart);
         }
     }
 
     /// <summary>Confirms the complete range if it has neither grown nor been joined for a long time.</summary>
     public void ConfirmIfStable()
     {
-        if (node.Now > _confirmAt)
+        if (context.Now > _confirmAt)
         {
             Start = _rangeStart;
             _joiners.Clear();
         }
     }
 
-    private void PostponeConfirmation() => _confirmAt = node.Now + ConfirmationDelay;
+    private void PostponeConfirmation() => _confirmAt = context.Now + ConfirmationDelay;
 
     /// <summary>Compares two ranges that end at this node, given their starts.</summary>
-    private bool IsShorter(RingId start, RingId otherStart) => start.IsBetween(otherStart, node.Self.Id);
+    private bool IsShorter(RingId start, RingId otherStart) => start.IsBetween(otherStart, context.Self.Id);
 
-    private RingId Shorter(RingId start, RingId otherStart) => IsShorter(start, otherStart) ? start : otherStart;
+    private RingId GetShorterRangeStart(RingId start, RingId otherStart) =>
+        IsShorter(start, otherStart) ? start : otherStart;
 }

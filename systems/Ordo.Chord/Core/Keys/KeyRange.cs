@@ -9,46 +9,46 @@ namespace Ordo.Chord.Core.Keys;
 /// It has a lease while its successor agrees: two nodes that both believe to own a place cannot both have the lease of
 /// the node behind them. It is settled once the node has heard from the other holders what it may not know yet.
 /// </remarks>
-internal sealed class KeyRange(NodeContext node)
+internal sealed class KeyRange(NodeContext context)
 {
-    private RingId? _settledFrom;
-    private Instant _leaseUntil = Instant.Never;
+    private RingId? _syncedFrom;
+    private Instant _leaseExpiresAt = Instant.DistantPast;
 
     /// <summary>
     /// Where the range begins, excluded: the place of the predecessor. The node's own place when it owns the whole
     /// ring.
     /// </summary>
-    public RingId Start { get; private set; } = node.Self.Id;
+    public RingId Start { get; private set; } = context.Self.Id;
 
     /// <summary>
     /// The node that agreed after nobody had for a time, and may have served the range until then; null once settled.
     /// </summary>
-    public NodeRef? Former { get; private set; }
+    public NodeRef? PreviousOwner { get; private set; }
 
     /// <summary>When places were last added to what this node may serve.</summary>
-    public Instant LastGrowth { get; private set; } = Instant.Never;
+    public Instant LastExpandedAt { get; private set; } = Instant.DistantPast;
 
     /// <summary>Grows with every change of the range.</summary>
-    public int Changes { get; private set; }
+    public int Version { get; private set; }
 
     /// <summary>The part of the range that is known to have no other owner.</summary>
-    public ConfirmedRange Confirmed { get; } = new(node);
+    public ConfirmedRange Confirmed { get; } = new(context);
 
-    public bool IsWholeRing => Start == node.Self.Id;
+    public bool IsWholeRing => Start == context.Self.Id;
 
-    public bool Owns(RingId place) => place.IsIn(Start, node.Self.Id);
+    public bool Owns(RingId id) => id.IsInRange(Start, context.Self.Id);
 
     /// <summary>Whether everything in the range is settled.</summary>
-    public bool IsAllSettled => _settledFrom is { } from && (from == Start || Start.IsIn(from, node.Self.Id));
+    public bool IsFullySynced => _syncedFrom is { } from && (from == Start || Start.IsInRange(from, context.Self.Id));
 
     /// <summary>Whether the node has what others may hold of a place it owns.</summary>
-    public bool IsSettled(RingId place) => _settledFrom is { } from && place.IsIn(from, node.Self.Id);
+    public bool IsSynced(RingId id) => _syncedFrom is { } from && id.IsInRange(from, context.Self.Id);
 
     /// <summary>Whether the successor agreed lately enough.</summary>
-    public bool HasLease => node.Now <= _leaseUntil;
+    public bool HasLease => context.Now <= _leaseExpiresAt;
 
     /// <summary>When it last agreed, and for how long from there.</summary>
-    public Instant LeaseUntil => _leaseUntil;
+    public Instant LeaseExpiresAt => _leaseExpiresAt;
 
     public void MoveStart(RingId start)
     {
@@ -57,75 +57,75 @@ internal sealed class KeyRange(NodeContext node)
             return;
         }
 
-        if (_settledFrom is { } from && start.IsIn(from, node.Self.Id))
+        if (_syncedFrom is { } from && start.IsInRange(from, context.Self.Id))
         {
             // It shrank: what is left of a settled range is settled.
-            _settledFrom = start;
+            _syncedFrom = start;
         }
 
-        if (!start.IsIn(Start, node.Self.Id))
+        if (!start.IsInRange(Start, context.Self.Id))
         {
-            LastGrowth = node.Now;
+            LastExpandedAt = context.Now;
         }
 
         Start = start;
         Confirmed.OnRangeMoved(start);
-        Changes++;
+        Version++;
     }
 
     /// <summary>The others were heard for all places from here on.</summary>
-    public void Settle(RingId from)
+    public void MarkSynced(RingId from)
     {
-        _settledFrom = from;
-        Former = null;
+        _syncedFrom = from;
+        PreviousOwner = null;
     }
 
-    public void Grant(Instant from, NodeRef successor)
+    public void GrantLease(Instant grantedAt, NodeRef successor)
     {
-        var until = from + node.Options.Lease;
-        if (_leaseUntil < node.Now && _leaseUntil != Instant.Forever)
+        var expiresAt = grantedAt + context.Options.LeaseDuration;
+        if (_leaseExpiresAt < context.Now && _leaseExpiresAt != Instant.DistantFuture)
         {
             // Nobody knows who served these places meanwhile.
-            _settledFrom = null;
-            Former = successor;
-            LastGrowth = node.Now;
-            Changes++;
+            _syncedFrom = null;
+            PreviousOwner = successor;
+            LastExpandedAt = context.Now;
+            Version++;
         }
 
-        _leaseUntil = Instant.Max(_leaseUntil, until);
+        _leaseExpiresAt = Instant.Max(_leaseExpiresAt, expiresAt);
     }
 
     /// <summary>
     /// The successor that agreed does not answer: what it knows and this node does not is no longer known to be
     /// nothing.
     /// </summary>
-    public void LoseSuccessor()
+    public void OnSuccessorLost()
     {
-        if (!IsAllSettled && _leaseUntil != Instant.Forever)
+        if (!IsFullySynced && _leaseExpiresAt != Instant.DistantFuture)
         {
-            _leaseUntil = Instant.Min(_leaseUntil, new Instant(node.Now.Microseconds - 1));
+            _leaseExpiresAt = Instant.Min(_leaseExpiresAt, new Instant(context.Now.Microseconds - 1));
         }
     }
 
     /// <summary>There is nobody to ask: the range is the whole ring, and it is this node's.</summary>
-    public void OwnEverything()
+    public void OwnWholeRing()
     {
-        MoveStart(node.Self.Id);
-        _settledFrom = node.Self.Id;
-        _leaseUntil = Instant.Forever;
+        MoveStart(context.Self.Id);
+        _syncedFrom = context.Self.Id;
+        _leaseExpiresAt = Instant.DistantFuture;
     }
 
     /// <summary>There are others again, and their word counts.</summary>
-    public void EndOwningEverything()
+    public void StopOwningWholeRing()
     {
-        if (_leaseUntil == Instant.Forever)
+        if (_leaseExpiresAt == Instant.DistantFuture)
         {
-            _leaseUntil = node.Now + node.Options.Lease;
+            _leaseExpiresAt = context.Now + context.Options.LeaseDuration;
 
             // They may have served these places before this node heard of them.
-            _settledFrom = null;
-            LastGrowth = node.Now;
-            Changes++;
+            _syncedFrom = null;
+            LastExpandedAt = context.Now;
+            Version++;
         }
     }
 }

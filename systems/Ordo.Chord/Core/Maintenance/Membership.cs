@@ -6,10 +6,10 @@ using Ordo.Primitives;
 namespace Ordo.Chord.Core.Maintenance;
 
 /// <summary>The stages of a node's life.</summary>
-internal enum Standing
+internal enum NodeState
 {
     /// <summary>The node has not started to join a ring.</summary>
-    Outside,
+    NotJoined,
 
     /// <summary>The node is looking for its successor or copying the keys of its future range.</summary>
     Joining,
@@ -21,15 +21,15 @@ internal enum Standing
     Leaving,
 
     /// <summary>The node has left the ring.</summary>
-    Gone,
+    Left,
 }
 
 /// <summary>A node's position in the ring: its neighbors, its range, and the lease of its predecessor.</summary>
 /// <remarks>
 /// This class keeps the routing table and the key range consistent with each other. It sends no messages.
-/// <see cref="ChordProtocol"/> and <see cref="Departure"/> decide what changes.
+/// <see cref="ChordProtocol"/> and <see cref="LeaveProtocol"/> decide what changes.
 /// </remarks>
-internal sealed class Membership(NodeContext node, RoutingTable table, KeyRange range)
+internal sealed class Membership(NodeContext context, RoutingTable table, KeyRange range)
 {
     /// <summary>
     /// For how many rounds a node without a lease grants none. The limit matters when every lease in the ring has
@@ -45,14 +45,14 @@ internal sealed class Membership(NodeContext node, RoutingTable table, KeyRange 
     /// <summary>Nodes that have just failed or left, which the registry may still list.</summary>
     private readonly HashSet<NodeRef> _recentlyRemoved = [];
 
-    private Instant _recentlyRemovedUntil = Instant.Never;
-    private Instant _predecessorLeaseStart = Instant.Never;
-    private Instant _lastMessage = Instant.Never;
+    private Instant _recentlyRemovedUntil = Instant.DistantPast;
+    private Instant _predecessorLeaseStart = Instant.DistantPast;
+    private Instant _lastMessageAt = Instant.DistantPast;
     private int _roundsWithoutLease;
 
-    public Standing Standing { get; set; } = Standing.Outside;
+    public NodeState State { get; set; } = NodeState.NotJoined;
 
-    public bool IsOnRing => Standing is Standing.Member or Standing.Leaving;
+    public bool IsOnRing => State is NodeState.Member or NodeState.Leaving;
 
     /// <summary>Whether a successor or the registry has accepted this node, or it is the only node.</summary>
     public bool IsAccepted { get; set; }
@@ -61,39 +61,43 @@ internal sealed class Membership(NodeContext node, RoutingTable table, KeyRange 
     public bool IsJoining { get; set; }
 
     /// <summary>Increases whenever the successor list changes.</summary>
-    public int Changes { get; private set; }
+    public int Version { get; private set; }
 
     /// <summary>The addresses of nodes that speak only the classic protocol, which has no leases or replicas.</summary>
-    public HashSet<string> Classic { get; } = [];
+    public HashSet<string> ClassicAddresses { get; } = [];
 
     /// <summary>Addresses that may lead to parts of the ring that this node has lost contact with.</summary>
-    public Remembered LostAddresses { get; } = new(MaxLostAddresses);
+    public RecentAddresses LostAddresses { get; } = new(MaxLostAddresses);
 
     /// <summary>Whether this node has offered its range to a successor, which may already be serving it.</summary>
     public bool IsHandingOver { get; set; }
 
     /// <summary>The node that has accepted this node's range, or null.</summary>
-    public NodeRef? Heir { get; private set; }
+    public NodeRef? HandoverTarget { get; private set; }
 
     /// <summary>Whether this node may serve reads in its range.</summary>
-    public bool MayRead => IsOnRing && range.HasLease && !IsHandingOver;
+    public bool CanRead => IsOnRing && range.HasLease && !IsHandingOver;
 
     /// <summary>Whether this node may serve writes in its range.</summary>
-    public bool MayWrite => MayRead && Standing == Standing.Member;
+    public bool CanWrite => CanRead && State == NodeState.Member;
 
-    public bool IsClassic(NodeRef other) => Classic.Contains(other.Address);
+    public bool IsClassic(NodeRef other) => ClassicAddresses.Contains(other.Address);
 
     /// <summary>Starts a new ring that consists of this node.</summary>
     public void Create()
     {
-        Standing = Standing.Member;
+        State = NodeState.Member;
         IsAccepted = true;
-        range.OwnEverything();
-        Changes++;
+        range.OwnWholeRing();
+        Version++;
     }
 
     /// <summary>Takes a position in a ring whose routing tables were computed in advance.</summary>
-    public void Place(NodeRef? predecessor, IReadOnlyList<NodeRef> successors, IReadOnlyList<NodeRef> fingers)
+    public void InitializeRoutingTable(
+        NodeRef? predecessor,
+        IReadOnlyList<NodeRef> successors,
+        IReadOnlyList<NodeRef> fingers
+    )
     {
         Create();
         if (predecessor is null)
@@ -111,34 +115,38 @@ internal sealed class Membership(NodeContext node, RoutingTable table, KeyRange 
 
     /// <summary>Takes the position that a join has found. The successor has yet to accept it.</summary>
     /// <param name="neighbors">The successor's neighbors and range. This node takes the first part of it.</param>
-    public void Enter(NodeRef successor, Neighbours neighbors)
+    public void EnterRing(NodeRef successor, NeighborsResponse neighbors)
     {
-        Standing = IsOnRing ? Standing : Standing.Member;
+        State = IsOnRing ? State : NodeState.Member;
         IsAccepted = false;
         IsJoining = true;
-        table.Predecessor = neighbors.Predecessor == node.Self ? null : neighbors.Predecessor;
+        table.Predecessor = neighbors.Predecessor == context.Self ? null : neighbors.Predecessor;
         RenewPredecessorLease();
         SetSuccessors(successor, neighbors.Successors);
-        range.EndOwningEverything();
+        range.StopOwningWholeRing();
         range.MoveStart(neighbors.RangeStart);
 
         // What the successor had not confirmed stays unconfirmed, either here or in the part that the successor keeps.
-        var isInConfirmedPart = node.Self.Id.IsIn(neighbors.ConfirmedStart, successor.Id);
+        var isInConfirmedPart = context.Self.Id.IsInRange(neighbors.ConfirmedStart, successor.Id);
         range.Confirmed.Reset(isInConfirmedPart ? neighbors.ConfirmedStart : neighbors.RangeStart);
     }
 
     /// <summary>Describes this node's position to another node.</summary>
-    public Neighbours Describe(ulong requestNumber) =>
-        new(requestNumber, table.Predecessor, range.Start, range.Confirmed.Start, [.. table.Successors]);
+    public NeighborsResponse CreateNeighborsResponse(ulong requestId) =>
+        new(requestId, table.Predecessor, range.Start, range.Confirmed.Start, [.. table.Successors]);
 
     /// <summary>Takes the neighbors and fingers from the registry's table.</summary>
     /// <param name="predecessor">The predecessor according to the registry, or null if this node is alone.</param>
     /// <param name="others">The other nodes, in any order.</param>
     /// <param name="unreachable">Further registered nodes that have never responded.</param>
-    public void Install(NodeRef? predecessor, IReadOnlyList<NodeRef> others, IReadOnlyCollection<NodeRef> unreachable)
+    public void ApplyRegistryTable(
+        NodeRef? predecessor,
+        IReadOnlyList<NodeRef> others,
+        IReadOnlyCollection<NodeRef> unreachable
+    )
     {
         IsAccepted = true;
-        if (_recentlyRemovedUntil < node.Now)
+        if (_recentlyRemovedUntil < context.Now)
         {
             _recentlyRemoved.Clear();
         }
@@ -152,11 +160,11 @@ internal sealed class Membership(NodeContext node, RoutingTable table, KeyRange 
         SetSuccessors(null, live);
         for (var i = 0; i < table.Fingers.Count; i++)
         {
-            var start = node.Options.Space.FingerStart(node.Self.Id, i);
-            table.SetFinger(i, live.Find(other => start.IsIn(node.Self.Id, other.Id)) ?? node.Self);
+            var start = context.Options.IdSpace.GetFingerStart(context.Self.Id, i);
+            table.SetFinger(i, live.Find(other => start.IsInRange(context.Self.Id, other.Id)) ?? context.Self);
         }
 
-        if (predecessor is not null && predecessor != node.Self && !_recentlyRemoved.Contains(predecessor))
+        if (predecessor is not null && predecessor != context.Self && !_recentlyRemoved.Contains(predecessor))
         {
             // The registry knows every node, so no node lies between the predecessor and this one.
             SetPredecessor(predecessor);
@@ -181,7 +189,7 @@ internal sealed class Membership(NodeContext node, RoutingTable table, KeyRange 
         {
             table.Predecessor = predecessor;
             RenewPredecessorLease();
-            range.EndOwningEverything();
+            range.StopOwningWholeRing();
             range.MoveStart(predecessor.Id);
         }
     }
@@ -190,7 +198,7 @@ internal sealed class Membership(NodeContext node, RoutingTable table, KeyRange 
     {
         if (table.SetSuccessors(first, following))
         {
-            Changes++;
+            Version++;
         }
     }
 
@@ -211,25 +219,25 @@ internal sealed class Membership(NodeContext node, RoutingTable table, KeyRange 
     }
 
     /// <summary>Records that a stabilization interval has passed, and confirms a range that is stable.</summary>
-    public void CountRound()
+    public void OnStabilizeRound()
     {
         _roundsWithoutLease = range.HasLease ? 0 : _roundsWithoutLease + 1;
 
         // A leaving node must not become the last node merely by waiting.
-        if (Standing == Standing.Member)
+        if (State == NodeState.Member)
         {
             range.Confirmed.ConfirmIfStable();
         }
     }
 
-    public void OnMessageReceived() => _lastMessage = node.Now;
+    public void OnMessageReceived() => _lastMessageAt = context.Now;
 
     /// <summary>Whether this node knows enough about its own range to confirm the range that precedes it.</summary>
     public bool CanGrantLeaseTo(NodeRef candidate)
     {
         // Without a lease of its own, this node may have been replaced by its successor.
         var mayBeReplaced =
-            !node.Options.TableIsGiven && !range.HasLease && _roundsWithoutLease < MaxRoundsWithoutLease;
+            !context.Options.UsesRegistry && !range.HasLease && _roundsWithoutLease < MaxRoundsWithoutLease;
         if (!IsAccepted || mayBeReplaced)
         {
             return false;
@@ -237,22 +245,22 @@ internal sealed class Membership(NodeContext node, RoutingTable table, KeyRange 
 
         // A new predecessor changes the range. That is unsafe once the range has been offered to the successor. It is
         // also unsafe while this node may lack writes, because the new owner would ask this node for them.
-        var mayLackWrites = range.Owns(candidate.Id) && !range.IsAllSettled;
+        var mayLackWrites = range.Owns(candidate.Id) && !range.IsFullySynced;
         return candidate == table.Predecessor || (!IsHandingOver && !mayLackWrites);
     }
 
-    public void RenewPredecessorLease() => _predecessorLeaseStart = node.Now;
+    public void RenewPredecessorLease() => _predecessorLeaseStart = context.Now;
 
     /// <summary>Whether a node is the predecessor and may still rely on a lease from this node.</summary>
     public bool MayHoldLease(NodeRef other) =>
-        table.Predecessor == other && node.Now <= _predecessorLeaseStart + node.Options.Lease;
+        table.Predecessor == other && context.Now <= _predecessorLeaseStart + context.Options.LeaseDuration;
 
     /// <summary>Ends the predecessor's lease early because that node has reported that it is not in a ring.</summary>
     public void OnNotOnRing(NodeRef other)
     {
         if (table.Predecessor == other)
         {
-            _predecessorLeaseStart = Instant.Never;
+            _predecessorLeaseStart = Instant.DistantPast;
         }
     }
 
@@ -263,10 +271,10 @@ internal sealed class Membership(NodeContext node, RoutingTable table, KeyRange 
         var mayHoldLease = MayHoldLease(other);
         if (other == table.Successor)
         {
-            range.LoseSuccessor();
+            range.OnSuccessorLost();
         }
 
-        if (!table.Forget(other))
+        if (!table.Remove(other))
         {
             return;
         }
@@ -276,9 +284,9 @@ internal sealed class Membership(NodeContext node, RoutingTable table, KeyRange 
             table.Predecessor = other;
         }
 
-        Changes++;
+        Version++;
         LostAddresses.Add(other.Address);
-        IgnoreInRegistry(other);
+        MarkRecentlyRemoved(other);
         OwnRingIfAlone();
     }
 
@@ -286,11 +294,11 @@ internal sealed class Membership(NodeContext node, RoutingTable table, KeyRange 
     /// <returns>Whether any node was removed.</returns>
     public bool OnConnectionLost(string address)
     {
-        var lost = new List<NodeRef>(table.Known());
+        var lost = new List<NodeRef>(table.GetKnownNodes());
         lost.RemoveAll(known => known.Address != address);
         if (table.Predecessor is { } predecessor && predecessor.Address == address)
         {
-            _predecessorLeaseStart = Instant.Never;
+            _predecessorLeaseStart = Instant.DistantPast;
             lost.Add(predecessor);
         }
 
@@ -299,66 +307,69 @@ internal sealed class Membership(NodeContext node, RoutingTable table, KeyRange 
     }
 
     /// <summary>Extends this node's range over the range of a leaving node, if the two are adjacent.</summary>
-    public void TakeOverRange(NodeRef leaver, Leaving leaving)
+    public void TakeOverRange(NodeRef leavingNode, LeaveRequest request)
     {
-        var isAdjacent = table.Predecessor is { } predecessor ? predecessor == leaver : !range.Owns(leaver.Id);
+        var isAdjacent = table.Predecessor is { } predecessor
+            ? predecessor == leavingNode
+            : !range.Owns(leavingNode.Id);
         if (isAdjacent)
         {
             // The leaving node's predecessor may hold a lease from it, which this node must now honor.
-            var isOnlyOtherNode = leaving.Predecessor == node.Self;
-            table.Predecessor = isOnlyOtherNode ? null : leaving.Predecessor;
+            var isOnlyOtherNode = request.Predecessor == context.Self;
+            table.Predecessor = isOnlyOtherNode ? null : request.Predecessor;
             RenewPredecessorLease();
-            range.MoveStart(isOnlyOtherNode ? node.Self.Id : leaving.RangeStart);
+            range.MoveStart(isOnlyOtherNode ? context.Self.Id : request.RangeStart);
         }
 
         // This also applies if the range had already grown because the leaving node was presumed dead.
-        range.Confirmed.OnHandedOver(leaver.Id, leaving.ConfirmedStart);
+        range.Confirmed.OnHandedOver(leavingNode.Id, request.ConfirmedStart);
     }
 
     /// <summary>Replaces a node that has left with its successors.</summary>
-    public void OnLeft(NodeRef leaver, IReadOnlyList<NodeRef> itsSuccessors)
+    public void OnNodeLeft(NodeRef leavingNode, IReadOnlyList<NodeRef> leavingNodeSuccessors)
     {
-        table.Forget(leaver);
-        table.SetSuccessors(null, SortClockwise([.. table.Successors, .. itsSuccessors]));
-        Changes++;
-        _registered.Remove(leaver);
-        IgnoreInRegistry(leaver);
+        table.Remove(leavingNode);
+        table.SetSuccessors(null, SortClockwise([.. table.Successors, .. leavingNodeSuccessors]));
+        Version++;
+        _registered.Remove(leavingNode);
+        MarkRecentlyRemoved(leavingNode);
         OwnRingIfAlone();
     }
 
     /// <summary>Records the node that has accepted this node's range. Operations are forwarded to it.</summary>
-    public void SetHeir(NodeRef heir)
+    public void SetHandoverTarget(NodeRef handoverTarget)
     {
-        Heir = heir;
-        Changes++;
+        HandoverTarget = handoverTarget;
+        Version++;
     }
 
     /// <summary>Takes over the whole ring if no other node is known any more.</summary>
     public void OwnRingIfAlone()
     {
         // If the registry lists other nodes and messages arrived recently, the fault is probably at this node.
-        var othersMayBeAlive = _registered.Count > 0 && node.Now <= _lastMessage + (node.Options.OperationTimeout * 2);
-        if (!IsOnRing || !table.IsAlone || table.Known().Count > 0 || othersMayBeAlive)
+        var othersMayBeAlive =
+            _registered.Count > 0 && context.Now <= _lastMessageAt + (context.Options.OperationTimeout * 2);
+        if (!IsOnRing || !table.IsAlone || table.GetKnownNodes().Count > 0 || othersMayBeAlive)
         {
             return;
         }
 
-        if (Standing == Standing.Leaving && !range.Confirmed.IsWholeRing)
+        if (State == NodeState.Leaving && !range.Confirmed.IsWholeRing)
         {
             // A leaving node keeps looking for a node that takes its keys.
             return;
         }
 
         IsAccepted = true;
-        range.OwnEverything();
+        range.OwnWholeRing();
     }
 
-    private void IgnoreInRegistry(NodeRef removed)
+    private void MarkRecentlyRemoved(NodeRef removed)
     {
-        if (node.Options.TableIsGiven)
+        if (context.Options.UsesRegistry)
         {
             _recentlyRemoved.Add(removed);
-            _recentlyRemovedUntil = node.Now + (node.Options.StabilizeInterval * 4);
+            _recentlyRemovedUntil = context.Now + (context.Options.StabilizeInterval * 4);
         }
     }
 
@@ -366,8 +377,8 @@ internal sealed class Membership(NodeContext node, RoutingTable table, KeyRange 
     private List<NodeRef> SortClockwise(IReadOnlyList<NodeRef> others)
     {
         var nodes = new List<NodeRef>(new HashSet<NodeRef>(others));
-        nodes.Remove(node.Self);
-        nodes.Sort((left, right) => (left.Id - node.Self.Id).CompareTo(right.Id - node.Self.Id));
+        nodes.Remove(context.Self);
+        nodes.Sort((left, right) => (left.Id - context.Self.Id).CompareTo(right.Id - context.Self.Id));
         return nodes;
     }
 }

@@ -13,7 +13,7 @@ internal enum OperationKind
     Get,
 
     /// <summary>A text for the key if it has none.</summary>
-    Save,
+    PutIfAbsent,
 
     /// <summary>A text for the key, whatever it has.</summary>
     Put,
@@ -22,49 +22,49 @@ internal enum OperationKind
     Remove,
 }
 
-internal static class OperationKinds
+internal static class OperationKindExtensions
 {
     public static bool IsWrite(this OperationKind kind) =>
-        kind is OperationKind.Save or OperationKind.Put or OperationKind.Remove;
+        kind is OperationKind.PutIfAbsent or OperationKind.Put or OperationKind.Remove;
 }
 
 /// <summary>
 /// A client's operation on its way to the owner of the key, handed on from node to node (recursive lookup).
 /// </summary>
 /// <param name="Origin">The node that a client asked: the outcome goes straight to it.</param>
-/// <param name="Stamp">A random number that stays the same when the operation is sent again.</param>
+/// <param name="OperationId">A random number that stays the same when the operation is sent again.</param>
 /// <param name="Path">The nodes it passed, the origin first.</param>
-/// <param name="IsAtOwner">Whether whoever sent it takes the receiver for the owner.</param>
-/// <param name="IsRepeat">
+/// <param name="IsAddressedToOwner">Whether whoever sent it takes the receiver for the owner.</param>
+/// <param name="IsRetry">
 /// Whether it may have been done already: it was sent before, or waited somewhere on its way.
 /// </param>
 internal sealed record Operation(
     NodeRef Origin,
-    ulong Number,
+    ulong RequestId,
     OperationKind Kind,
     string Key,
-    RingId Place,
+    RingId KeyId,
     string? Text,
-    ulong Stamp,
+    ulong OperationId,
     IReadOnlyList<NodeRef> Path,
-    bool IsAtOwner,
-    bool IsRepeat
+    bool IsAddressedToOwner,
+    bool IsRetry
 ) : RingMessage;
 
 /// <summary>How an operation ended.</summary>
 internal enum OutcomeKind
 {
     /// <summary>As wanted: found, saved, removed.</summary>
-    Done,
+    Success,
 
     /// <summary>Not saved: the key has a text.</summary>
-    Exists,
+    AlreadyExists,
 
     /// <summary>Not found, not removed: the key has no text.</summary>
-    Absent,
+    NotFound,
 
     /// <summary>Not begun: refused, with the reason.</summary>
-    Refused,
+    Rejected,
 
     /// <summary>Nobody answered in time: whether a text was saved or removed is not known.</summary>
     Unknown,
@@ -74,12 +74,12 @@ internal enum OutcomeKind
 /// <param name="Owner">The node that owns the key; null when none was found.</param>
 /// <param name="Text">The text, for <see cref="OperationKind.Get"/>.</param>
 /// <param name="Path">The nodes it passed, the origin first and the owner last.</param>
-/// <param name="Problem">A sentence, for what was refused or is unknown.</param>
-internal sealed record Outcome(
-    ulong Number,
+/// <param name="Error">A sentence, for what was refused or is unknown.</param>
+internal sealed record OperationOutcome(
+    ulong RequestId,
     OutcomeKind Kind,
     NodeRef? Owner,
     string? Text,
     IReadOnlyList<NodeRef> Path,
-    string? Problem
+    string? Error
 ) : RingMessage;

@@ -10,14 +10,14 @@ namespace Ordo.Chord.Core.Registry;
 /// </remarks>
 internal sealed class FailureDetector(FailureDetectorOptions options)
 {
-    private readonly Dictionary<int, Watched> _watched = [];
+    private readonly Dictionary<int, MonitoredNode> _monitored = [];
     private RegistryTable? _table;
-    private int _underWay;
-    private Instant _lastLook = Instant.Never;
-    private Instant _trustedFrom = Instant.Never;
+    private int _probesInFlight;
+    private Instant _lastTickAt = Instant.DistantPast;
+    private Instant _timeoutsValidFrom = Instant.DistantPast;
 
     /// <summary>Watches the nodes of this table, and those only, from now on.</summary>
-    public void Follow(RegistryTable table, Instant now)
+    public void UpdateTable(RegistryTable table, Instant now)
     {
         if (ReferenceEquals(table, _table))
         {
@@ -25,137 +25,144 @@ internal sealed class FailureDetector(FailureDetectorOptions options)
         }
 
         _table = table;
-        foreach (var (id, watched) in _watched.ToList())
+        foreach (var (id, monitored) in _monitored.ToList())
         {
-            if (!ReferenceEquals(table.Find(id), watched.Node))
+            if (!ReferenceEquals(table.Find(id), monitored.Node))
             {
-                Forget(id, watched);
+                StopMonitoring(id, monitored);
             }
         }
 
-        var before = _watched.Values.ToList();
+        var existing = _monitored.Values.ToList();
         var added = table
-            .Nodes.Where(node => _watched.TryAdd(node.Id, new Watched(node, now)))
+            .Nodes.Where(node => _monitored.TryAdd(node.Id, new MonitoredNode(node, now)))
             .Select(node => node.Address)
             .ToHashSet();
-        foreach (var watched in before.Where(watched => added.Contains(watched.Node.Address)))
+        foreach (var monitored in existing.Where(monitored => added.Contains(monitored.Node.Address)))
         {
             // Who registers at the address of another node has probably taken its place.
-            watched.NextAt = Instant.Min(watched.NextAt, Instant.Max(now, watched.LastAskedAt + options.RetryAfter));
+            monitored.NextProbeAt = Instant.Min(
+                monitored.NextProbeAt,
+                Instant.Max(now, monitored.LastProbeAt + options.RetryDelay)
+            );
         }
     }
 
-    /// <summary>Takes the nodes that are to be asked now; each is to be followed by <see cref="Conclude"/>.</summary>
-    public IReadOnlyList<RegisteredNode> TakeDue(Instant now)
+    /// <summary>Takes the nodes that are to be asked now; each is to be followed by <see cref="CompleteProbe"/>.</summary>
+    public IReadOnlyList<RegisteredNode> StartDueProbes(Instant now)
     {
-        Look(now);
-        var due = _watched
-            .Values.Where(watched => watched.AskedAt is null && watched.NextAt <= now)
-            .OrderBy(watched => watched.NextAt.Microseconds)
-            .Take(options.MaxUnderWay - _underWay)
+        DetectLocalPause(now);
+        var due = _monitored
+            .Values.Where(monitored => monitored.ProbeStartedAt is null && monitored.NextProbeAt <= now)
+            .OrderBy(monitored => monitored.NextProbeAt.Microseconds)
+            .Take(options.MaxConcurrentProbes - _probesInFlight)
             .ToList();
-        foreach (var watched in due)
+        foreach (var monitored in due)
         {
-            watched.AskedAt = now;
-            _underWay++;
+            monitored.ProbeStartedAt = now;
+            _probesInFlight++;
         }
 
-        return [.. due.Select(watched => watched.Node)];
+        return [.. due.Select(monitored => monitored.Node)];
     }
 
     /// <summary>Takes what came of asking a node.</summary>
     /// <returns>Why the node is dead, as the rest of a sentence; null when it is not, or not yet.</returns>
-    public string? Conclude(RegisteredNode node, ProbeOutcome outcome, Instant now)
+    public string? CompleteProbe(RegisteredNode node, ProbeOutcome outcome, Instant now)
     {
-        Look(now);
+        DetectLocalPause(now);
         if (
-            _watched.GetValueOrDefault(node.Id) is not { AskedAt: { } askedAt } watched
-            || !ReferenceEquals(watched.Node, node)
+            _monitored.GetValueOrDefault(node.Id) is not { ProbeStartedAt: { } probedAt } monitored
+            || !ReferenceEquals(monitored.Node, node)
         )
         {
             return null;
         }
 
-        watched.AskedAt = null;
-        watched.LastAskedAt = askedAt;
-        watched.NextAt = now + options.RetryAfter;
-        _underWay--;
+        monitored.ProbeStartedAt = null;
+        monitored.LastProbeAt = probedAt;
+        monitored.NextProbeAt = now + options.RetryDelay;
+        _probesInFlight--;
         return outcome switch
         {
-            ProbeOutcome.Told told when told.Id != node.Id => OnOtherId(watched, told.Id, now),
-            ProbeOutcome.Told or ProbeOutcome.Answered => OnAnswer(watched),
-            ProbeOutcome.Refused => OnFailure(watched, now, "nobody listens at its address"),
-            _ when askedAt < _trustedFrom => null,
-            _ => OnFailure(watched, now, "it does not answer"),
+            ProbeOutcome.Identified identified when identified.Id != node.Id => OnIdMismatch(
+                monitored,
+                identified.Id,
+                now
+            ),
+            ProbeOutcome.Identified or ProbeOutcome.RespondedWithoutId => OnResponse(monitored),
+            ProbeOutcome.ConnectionFailed => OnFailure(monitored, now, "nobody listens at its address"),
+            _ when probedAt < _timeoutsValidFrom => null,
+            _ => OnFailure(monitored, now, "it does not answer"),
         };
     }
 
-    private string? OnAnswer(Watched watched)
+    private string? OnResponse(MonitoredNode monitored)
     {
-        watched.HasAnswered = true;
-        watched.Failures = 0;
-        watched.OtherIdSince = null;
-        watched.NextAt = watched.LastAskedAt + options.Interval;
+        monitored.HasResponded = true;
+        monitored.ConsecutiveFailures = 0;
+        monitored.IdMismatchSince = null;
+        monitored.NextProbeAt = monitored.LastProbeAt + options.ProbeInterval;
         return null;
     }
 
     /// <summary>
     /// An id that the table has at this address has taken it over; any other may be about to begin, and gets some time.
     /// </summary>
-    private string? OnOtherId(Watched watched, int told, Instant now)
+    private string? OnIdMismatch(MonitoredNode monitored, int reportedId, Instant now)
     {
-        var since = watched.OtherIdSince ?? now;
-        if (_table!.Find(told)?.Address == watched.Node.Address || now - since >= options.AnswerTimeout)
+        var since = monitored.IdMismatchSince ?? now;
+        if (_table!.Find(reportedId)?.Address == monitored.Node.Address || now - since >= options.ResponseTimeout)
         {
-            return $"the node at its address is {told} now";
+            return $"the node at its address is {reportedId} now";
         }
 
-        (watched.HasAnswered, watched.Failures, watched.OtherIdSince) = (true, 0, since);
+        (monitored.HasResponded, monitored.ConsecutiveFailures, monitored.IdMismatchSince) = (true, 0, since);
         return null;
     }
 
-    private string? OnFailure(Watched watched, Instant now, string what)
+    private string? OnFailure(MonitoredNode monitored, Instant now, string reason)
     {
-        watched.Failures++;
-        return watched.Failures >= options.MaxFailures && MayBeDead(watched, now) ? what : null;
+        monitored.ConsecutiveFailures++;
+        return monitored.ConsecutiveFailures >= options.MaxFailures && CanDeclareDead(monitored, now) ? reason : null;
     }
 
-    private bool MayBeDead(Watched watched, Instant now) =>
-        watched.HasAnswered || now - watched.Since >= options.FirstAnswerTimeout;
+    private bool CanDeclareDead(MonitoredNode monitored, Instant now) =>
+        monitored.HasResponded || now - monitored.MonitoredSince >= options.StartupGracePeriod;
 
-    private void Look(Instant now)
+    private void DetectLocalPause(Instant now)
     {
-        if (_lastLook != Instant.Never && now - _lastLook > options.OwnPause)
+        if (_lastTickAt != Instant.DistantPast && now - _lastTickAt > options.LocalPauseThreshold)
         {
-            _trustedFrom = now;
+            _timeoutsValidFrom = now;
         }
 
-        _lastLook = now;
+        _lastTickAt = now;
     }
 
-    private void Forget(int id, Watched watched)
+    private void StopMonitoring(int id, MonitoredNode monitored)
     {
-        _watched.Remove(id);
-        _underWay -= watched.AskedAt is null ? 0 : 1;
+        _monitored.Remove(id);
+        _probesInFlight -= monitored.ProbeStartedAt is null ? 0 : 1;
     }
 
-    private sealed class Watched(RegisteredNode node, Instant since)
+    private sealed class MonitoredNode(RegisteredNode node, Instant since)
     {
         public RegisteredNode Node { get; } = node;
 
-        public Instant Since { get; } = since;
+        public Instant MonitoredSince { get; } = since;
 
-        public Instant NextAt { get; set; } = since;
+        public Instant NextProbeAt { get; set; } = since;
 
         /// <summary>When it was asked what it has not answered yet.</summary>
-        public Instant? AskedAt { get; set; }
+        public Instant? ProbeStartedAt { get; set; }
 
-        public Instant LastAskedAt { get; set; } = Instant.Never;
+        public Instant LastProbeAt { get; set; } = Instant.DistantPast;
 
-        public Instant? OtherIdSince { get; set; }
+        public Instant? IdMismatchSince { get; set; }
 
-        public bool HasAnswered { get; set; }
+        public bool HasResponded { get; set; }
 
-        public int Failures { get; set; }
+        public int ConsecutiveFailures { get; set; }
     }
 }

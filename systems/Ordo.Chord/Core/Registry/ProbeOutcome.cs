@@ -5,14 +5,14 @@ internal abstract record ProbeOutcome
 {
     private ProbeOutcome() { }
 
-    public sealed record Told(int Id) : ProbeOutcome;
+    public sealed record Identified(int Id) : ProbeOutcome;
 
     /// <summary>Somebody answered and did not say an id.</summary>
-    public sealed record Answered : ProbeOutcome;
+    public sealed record RespondedWithoutId : ProbeOutcome;
 
     /// <summary>Nobody listens there, or the connection broke.</summary>
-    public sealed record Refused : ProbeOutcome;
+    public sealed record ConnectionFailed : ProbeOutcome;
 
     /// <summary>No answer within the time for it.</summary>
-    public sealed record Silent : ProbeOutcome;
+    public sealed record TimedOut : ProbeOutcome;
 }

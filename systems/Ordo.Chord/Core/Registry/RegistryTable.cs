@@ -20,19 +20,19 @@ internal sealed class RegistryTable
     /// </summary>
     public const int MaxNodes = 1 << 16;
 
-    private readonly ImmutableList<RegisteredNode> _byAge;
+    private readonly ImmutableList<RegisteredNode> _inRegistrationOrder;
     private readonly ImmutableArray<RegisteredNode> _byId;
 
     private RegistryTable(
         int bits,
         ulong version,
-        long draws,
-        ImmutableList<RegisteredNode> byAge,
+        long idGeneratorPosition,
+        ImmutableList<RegisteredNode> inRegistrationOrder,
         ImmutableArray<RegisteredNode> byId
     )
     {
-        (Bits, Version, Draws) = (bits, version, draws);
-        (_byAge, _byId) = (byAge, byId);
+        (Bits, Version, IdGeneratorPosition) = (bits, version, idGeneratorPosition);
+        (_inRegistrationOrder, _byId) = (inRegistrationOrder, byId);
     }
 
     /// <summary>m: the ring has 2^m places.</summary>
@@ -41,20 +41,20 @@ internal sealed class RegistryTable
     public ulong Version { get; }
 
     /// <summary>
-    /// Where the sequence of ids stands after the last node that came (<see cref="IdSequence.Position"/>).
+    /// Where the sequence of ids stands after the last node that came (<see cref="NodeIdGenerator.Position"/>).
     /// </summary>
-    public long Draws { get; }
+    public long IdGeneratorPosition { get; }
 
     /// <summary>The nodes in the order in which they registered.</summary>
-    public IReadOnlyList<RegisteredNode> Nodes => _byAge;
+    public IReadOnlyList<RegisteredNode> Nodes => _inRegistrationOrder;
 
-    public bool IsFull => _byId.Length == Capacity(Bits);
+    public bool IsFull => _byId.Length == GetCapacity(Bits);
 
     /// <summary>The table of a ring without nodes.</summary>
-    public static RegistryTable Empty(int bits)
+    public static RegistryTable CreateEmpty(int bits)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(bits, 1);
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(bits, RingSpace.MaxClassicBits);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(bits, IdSpace.MaxClassicBits);
         return new RegistryTable(bits, 0, 0, [], []);
     }
 
@@ -62,9 +62,14 @@ internal sealed class RegistryTable
     /// <returns>
     /// Null when it cannot have been one: ids off the ring or given twice, or more of them than there may be.
     /// </returns>
-    public static RegistryTable? Restore(int bits, ulong version, long draws, IReadOnlyList<RegisteredNode> nodes)
+    public static RegistryTable? Restore(
+        int bits,
+        ulong version,
+        long idGeneratorPosition,
+        IReadOnlyList<RegisteredNode> nodes
+    )
     {
-        if (bits is < 1 or > RingSpace.MaxClassicBits || draws < 0 || nodes.Count > Capacity(bits))
+        if (bits is < 1 or > IdSpace.MaxClassicBits || idGeneratorPosition < 0 || nodes.Count > GetCapacity(bits))
         {
             return null;
         }
@@ -72,19 +77,19 @@ internal sealed class RegistryTable
         var byId = ImmutableArray.CreateRange(nodes).Sort(CompareIds);
         for (var i = 0; i < byId.Length; i++)
         {
-            if (byId[i].Id < 0 || byId[i].Id > LastId(bits) || (i > 0 && byId[i].Id == byId[i - 1].Id))
+            if (byId[i].Id < 0 || byId[i].Id > GetMaxId(bits) || (i > 0 && byId[i].Id == byId[i - 1].Id))
             {
                 return null;
             }
         }
 
-        return new RegistryTable(bits, version, draws, [.. nodes], byId);
+        return new RegistryTable(bits, version, idGeneratorPosition, [.. nodes], byId);
     }
 
     /// <summary>The table with one more node, which gets the next free id.</summary>
-    /// <param name="ids">The sequence of ids; it stands where this table says.</param>
+    /// <param name="idGenerator">The sequence of ids; it stands where this table says.</param>
     /// <exception cref="InvalidOperationException">The table is full.</exception>
-    public RegistryTable With(IdSequence ids, string address, out RegisteredNode added)
+    public RegistryTable WithNode(NodeIdGenerator idGenerator, string address, out RegisteredNode added)
     {
         if (IsFull)
         {
@@ -94,49 +99,55 @@ internal sealed class RegistryTable
         int id;
         do
         {
-            id = ids.Next();
+            id = idGenerator.Next();
         } while (Find(id) is not null);
         added = new RegisteredNode(id, address);
         return new RegistryTable(
             Bits,
             Version + 1,
-            ids.Position,
-            _byAge.Add(added),
+            idGenerator.Position,
+            _inRegistrationOrder.Add(added),
             _byId.Insert(IndexAtOrAfter(id), added)
         );
     }
 
     /// <summary>The table without a node; null when it has no such node.</summary>
-    public RegistryTable? Without(int id) =>
+    public RegistryTable? WithoutNode(int id) =>
         Find(id) is { } node
-            ? new RegistryTable(Bits, Version + 1, Draws, _byAge.Remove(node), _byId.RemoveAt(IndexAtOrAfter(id)))
+            ? new RegistryTable(
+                Bits,
+                Version + 1,
+                IdGeneratorPosition,
+                _inRegistrationOrder.Remove(node),
+                _byId.RemoveAt(IndexAtOrAfter(id))
+            )
             : null;
 
     /// <summary>The node with this id; null when there is none.</summary>
     public RegisteredNode? Find(int id) =>
-        IndexAtOrAfter(id) is var at && at < _byId.Length && _byId[at].Id == id ? _byId[at] : null;
+        IndexAtOrAfter(id) is var index && index < _byId.Length && _byId[index].Id == id ? _byId[index] : null;
 
     /// <summary>
     /// The node to which a place belongs: the first at the place, or clockwise from it. The table has a node.
     /// </summary>
-    public RegisteredNode At(int place) => _byId[IndexAtOrAfter(place) % _byId.Length];
+    public RegisteredNode FindSuccessor(int id) => _byId[IndexAtOrAfter(id) % _byId.Length];
 
     /// <summary>The next node clockwise from this one; a lone node follows itself.</summary>
-    public RegisteredNode SuccessorOf(RegisteredNode node) => _byId[(IndexAtOrAfter(node.Id) + 1) % _byId.Length];
+    public RegisteredNode GetSuccessor(RegisteredNode node) => _byId[(IndexAtOrAfter(node.Id) + 1) % _byId.Length];
 
     /// <summary>The next node counter-clockwise from this one; a lone node precedes itself.</summary>
-    public RegisteredNode PredecessorOf(RegisteredNode node) =>
+    public RegisteredNode GetPredecessor(RegisteredNode node) =>
         _byId[(IndexAtOrAfter(node.Id) + _byId.Length - 1) % _byId.Length];
 
     /// <summary>
     /// The owners of the places 1, 2, 4, … 2^(m−1) after a node, in this order, each once; a lone node has itself.
     /// </summary>
-    public IReadOnlyList<RegisteredNode> FingersOf(RegisteredNode node)
+    public IReadOnlyList<RegisteredNode> GetFingers(RegisteredNode node)
     {
         var fingers = new List<RegisteredNode>();
         for (var i = 0; i < Bits; i++)
         {
-            var finger = At((int)((node.Id + (1L << i)) & LastId(Bits)));
+            var finger = FindSuccessor((int)((node.Id + (1L << i)) & GetMaxId(Bits)));
             if (!fingers.Contains(finger))
             {
                 fingers.Add(finger);
@@ -146,9 +157,9 @@ internal sealed class RegistryTable
         return fingers;
     }
 
-    private static int Capacity(int bits) => (int)Math.Min(MaxNodes, 1L << bits);
+    private static int GetCapacity(int bits) => (int)Math.Min(MaxNodes, 1L << bits);
 
-    private static int LastId(int bits) => (int)((1L << bits) - 1);
+    private static int GetMaxId(int bits) => (int)((1L << bits) - 1);
 
     private static int CompareIds(RegisteredNode left, RegisteredNode right) => left.Id.CompareTo(right.Id);
 

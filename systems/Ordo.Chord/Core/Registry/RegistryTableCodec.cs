@@ -10,67 +10,70 @@ namespace Ordo.Chord.Core.Registry;
 internal static class RegistryTableCodec
 {
     private const ulong Magic = 0x47455244_52484341; // "ACHRDREG" in the file.
-    private const uint Format = 1;
-    private const int ChecksumAt = 12;
+    private const uint FormatVersion = 1;
+    private const int ChecksumOffset = 12;
     private const int HeaderBytes = 16;
 
     public static byte[] Encode(RegistryTable table)
     {
         var writer = new ByteWriter(HeaderBytes + (32 * table.Nodes.Count));
-        writer.UInt64(Magic);
-        writer.UInt32(Format);
-        writer.UInt32(0);
-        writer.Byte((byte)table.Bits);
-        writer.Var(table.Version);
-        writer.Var((ulong)table.Draws);
-        writer.Var((ulong)table.Nodes.Count);
+        writer.WriteUInt64(Magic);
+        writer.WriteUInt32(FormatVersion);
+        writer.WriteUInt32(0);
+        writer.WriteByte((byte)table.Bits);
+        writer.WriteVarUInt64(table.Version);
+        writer.WriteVarUInt64((ulong)table.IdGeneratorPosition);
+        writer.WriteVarUInt64((ulong)table.Nodes.Count);
         foreach (var node in table.Nodes)
         {
-            writer.Var((ulong)node.Id);
-            writer.Text(node.Address);
+            writer.WriteVarUInt64((ulong)node.Id);
+            writer.WriteString(node.Address);
         }
 
-        BitConverter.TryWriteBytes(writer.Patch(ChecksumAt, 4), Crc32C.Of(writer.Written[HeaderBytes..]));
+        BitConverter.TryWriteBytes(
+            writer.GetWrittenSlice(ChecksumOffset, 4),
+            Crc32C.Compute(writer.WrittenSpan[HeaderBytes..])
+        );
         return writer.ToArray();
     }
 
     /// <summary>Reads a table.</summary>
-    /// <param name="problem">
+    /// <param name="error">
     /// What is wrong with the bytes, as the rest of a sentence; null when the table is there.
     /// </param>
-    public static RegistryTable? TryDecode(ReadOnlySpan<byte> bytes, out string? problem)
+    public static RegistryTable? TryDecode(ReadOnlySpan<byte> bytes, out string? error)
     {
         var reader = new ByteReader(bytes);
-        var (magic, format, checksum) = (reader.UInt64(), reader.UInt32(), reader.UInt32());
-        if (reader.Failed || magic != Magic)
+        var (magic, format, checksum) = (reader.ReadUInt64(), reader.ReadUInt32(), reader.ReadUInt32());
+        if (reader.HasFailed || magic != Magic)
         {
-            problem = "it does not begin as such a file does";
+            error = "it does not begin as such a file does";
             return null;
         }
 
-        if (format != Format)
+        if (format != FormatVersion)
         {
-            problem = $"its format is {format} and this program knows {Format}";
+            error = $"its format is {format} and this program knows {FormatVersion}";
             return null;
         }
 
-        var table = Crc32C.Of(bytes[HeaderBytes..]) == checksum ? ReadTable(ref reader) : null;
-        problem = table is null ? "its checksum does not fit its content" : null;
+        var table = Crc32C.Compute(bytes[HeaderBytes..]) == checksum ? ReadTable(ref reader) : null;
+        error = table is null ? "its checksum does not fit its content" : null;
         return table;
     }
 
     private static RegistryTable? ReadTable(ref ByteReader reader)
     {
-        var (bits, version, draws) = (reader.Byte(), reader.Var(), reader.Var());
-        var count = reader.Count(RegistryTable.MaxNodes);
-        var nodes = new List<RegisteredNode>(reader.Failed ? 0 : count);
-        for (var i = 0; i < count && !reader.Failed; i++)
+        var (bits, version, idGeneratorPosition) = (reader.ReadByte(), reader.ReadVarUInt64(), reader.ReadVarUInt64());
+        var count = reader.ReadBoundedInt32(RegistryTable.MaxNodes);
+        var nodes = new List<RegisteredNode>(reader.HasFailed ? 0 : count);
+        for (var i = 0; i < count && !reader.HasFailed; i++)
         {
-            nodes.Add(new RegisteredNode(reader.Count(int.MaxValue), reader.Text()));
+            nodes.Add(new RegisteredNode(reader.ReadBoundedInt32(int.MaxValue), reader.ReadString()));
         }
 
-        return reader.IsComplete && draws <= long.MaxValue
-            ? RegistryTable.Restore(bits, version, (long)draws, nodes)
+        return reader.IsFullyConsumed && idGeneratorPosition <= long.MaxValue
+            ? RegistryTable.Restore(bits, version, (long)idGeneratorPosition, nodes)
             : null;
     }
 }

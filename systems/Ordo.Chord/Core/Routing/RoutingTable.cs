@@ -3,9 +3,9 @@ namespace Ordo.Chord.Core.Routing;
 /// <summary>A node's predecessor, successor list and finger table.</summary>
 internal sealed class RoutingTable(ChordOptions options, NodeRef self)
 {
-    private readonly NodeRef?[] _fingers = new NodeRef?[options.Space.Bits];
+    private readonly NodeRef?[] _fingers = new NodeRef?[options.IdSpace.Bits];
     private List<NodeRef> _successors = [];
-    private List<NodeRef>? _known;
+    private List<NodeRef>? _knownNodes;
 
     /// <summary>The previous node on the ring, or null if it is unknown.</summary>
     public NodeRef? Predecessor { get; set; }
@@ -33,7 +33,7 @@ internal sealed class RoutingTable(ChordOptions options, NodeRef self)
             successors.Add(first);
         }
 
-        for (var i = 0; i < following.Count && successors.Count < options.Successors; i++)
+        for (var i = 0; i < following.Count && successors.Count < options.SuccessorListLength; i++)
         {
             var last = successors.Count > 0 ? successors[^1] : self;
             if (!following[i].Id.IsBetween(last.Id, self.Id))
@@ -44,13 +44,13 @@ internal sealed class RoutingTable(ChordOptions options, NodeRef self)
             successors.Add(following[i]);
         }
 
-        if (HasSuccessors(successors))
+        if (HasSameSuccessors(successors))
         {
             return false;
         }
 
         _successors = successors;
-        _known = null;
+        _knownNodes = null;
         return true;
     }
 
@@ -60,13 +60,13 @@ internal sealed class RoutingTable(ChordOptions options, NodeRef self)
         if (_fingers[index] != finger)
         {
             _fingers[index] = finger;
-            _known = null;
+            _knownNodes = null;
         }
     }
 
     /// <summary>Removes a node from every part of the table.</summary>
     /// <returns>Whether the table contained the node.</returns>
-    public bool Forget(NodeRef node)
+    public bool Remove(NodeRef node)
     {
         var wasKnown = _successors.Remove(node);
         for (var i = 0; i < _fingers.Length; i++)
@@ -84,16 +84,16 @@ internal sealed class RoutingTable(ChordOptions options, NodeRef self)
             wasKnown = true;
         }
 
-        _known = null;
+        _knownNodes = null;
         return wasKnown;
     }
 
     /// <summary>Returns the successors and fingers in clockwise order, with one node for each ID.</summary>
-    public IReadOnlyList<NodeRef> Known()
+    public IReadOnlyList<NodeRef> GetKnownNodes()
     {
-        if (_known is not null)
+        if (_knownNodes is not null)
         {
-            return _known;
+            return _knownNodes;
         }
 
         var known = new List<NodeRef>(_successors);
@@ -109,10 +109,10 @@ internal sealed class RoutingTable(ChordOptions options, NodeRef self)
         }
 
         known.Sort((left, right) => (left.Id - self.Id).CompareTo(right.Id - self.Id));
-        return _known = known;
+        return _knownNodes = known;
     }
 
-    private bool HasSuccessors(List<NodeRef> successors)
+    private bool HasSameSuccessors(List<NodeRef> successors)
     {
         var isSame = successors.Count == _successors.Count;
         for (var i = 0; isSame && i < successors.Count; i++)

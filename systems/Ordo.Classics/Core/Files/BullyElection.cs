@@ -4,13 +4,15 @@ namespace Ordo.Classics.Core.Files;
 
 /// <summary>A server's rank in an election. The more recent history wins, and then the higher server number.</summary>
 /// <param name="Server">The number of the server.</param>
-/// <param name="Position">The <see cref="History.Position"/> of its history.</param>
-internal readonly record struct Rank(int Server, Zxid Position)
+/// <param name="HistoryPosition">The <see cref="ZabHistory.Position"/> of its history.</param>
+internal readonly record struct ElectionRank(int Server, Zxid HistoryPosition)
 {
-    public static bool operator >(Rank left, Rank right) =>
-        left.Position != right.Position ? left.Position > right.Position : left.Server > right.Server;
+    public static bool operator >(ElectionRank left, ElectionRank right) =>
+        left.HistoryPosition != right.HistoryPosition
+            ? left.HistoryPosition > right.HistoryPosition
+            : left.Server > right.Server;
 
-    public static bool operator <(Rank left, Rank right) => right > left;
+    public static bool operator <(ElectionRank left, ElectionRank right) => right > left;
 }
 
 /// <summary>
@@ -35,30 +37,30 @@ internal readonly record struct Rank(int Server, Zxid Position)
 /// because their ranks cannot be compared.
 /// </para>
 /// </remarks>
-internal sealed class BullyElection(NodeContext context, History history)
+internal sealed class BullyElection(NodeContext context, ZabHistory history)
 {
     /// <summary>A server that has not answered after this time counts as crashed.</summary>
-    private static readonly TimeSpan AnswerTimeout = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan ResponseTimeout = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>This exceeds <see cref="AnswerTimeout"/>, which the higher server may need for its election.</summary>
+    /// <summary>This exceeds <see cref="ResponseTimeout"/>, which the higher server may need for its election.</summary>
     private static readonly TimeSpan CoordinatorTimeout = TimeSpan.FromSeconds(1);
 
     /// <summary>Keeps a failure that repeats at once, such as a closed leader port, from causing a busy loop.</summary>
     private static readonly TimeSpan MinElectionInterval = TimeSpan.FromMilliseconds(100);
 
-    private readonly HashSet<int> _unanswered = [];
+    private readonly HashSet<int> _awaitedPeers = [];
 
     /// <summary>The servers whose last message came from another cluster. Each is reported once.</summary>
-    private readonly HashSet<int> _foreignServers = [];
+    private readonly HashSet<int> _otherClusterServers = [];
     private State _state;
-    private Coordinator? _coordinator;
-    private Instant _lastElectionAt = Instant.Never;
-    private int _lowerIdCount;
+    private CoordinatorMessage? _coordinator;
+    private Instant _lastElectionAt = Instant.DistantPast;
+    private int _lowerIdResponseCount;
 
     private enum State
     {
         Scheduled,
-        AwaitingAnswers,
+        AwaitingResponses,
         AwaitingCoordinator,
         Decided,
     }
@@ -67,11 +69,11 @@ internal sealed class BullyElection(NodeContext context, History history)
     public int? Leader => _coordinator?.Sender.Server;
 
     /// <summary>The winner's announcement, or null during an election.</summary>
-    public Coordinator? Announcement => _coordinator;
+    public CoordinatorMessage? CurrentCoordinator => _coordinator;
 
-    public Instant NextTick { get; private set; } = Instant.Forever;
+    public Instant NextTickAt { get; private set; } = Instant.DistantFuture;
 
-    private Rank OwnRank => new(context.Self, history.Position);
+    private ElectionRank OwnRank => new(context.Self, history.Position);
 
     private bool IsEstablished => _coordinator is { IsEstablished: true };
 
@@ -79,7 +81,7 @@ internal sealed class BullyElection(NodeContext context, History history)
     public void Start()
     {
         _coordinator = null;
-        Enter(State.Scheduled, Instant.Max(context.Now, _lastElectionAt + MinElectionInterval));
+        TransitionTo(State.Scheduled, Instant.Max(context.Now, _lastElectionAt + MinElectionInterval));
     }
 
     /// <summary>Records that a quorum follows the leader. From now on, no other coordinator replaces it.</summary>
@@ -92,42 +94,44 @@ internal sealed class BullyElection(NodeContext context, History history)
     }
 
     /// <summary>Notifies a server that this one has won.</summary>
-    public void Announce(int server) => Send(server, new Coordinator(OwnRank, IsEstablished, context.Token));
+    public void SendCoordinator(int server) =>
+        Send(server, new CoordinatorMessage(OwnRank, IsEstablished, context.LeaderToken));
 
     public void Receive(ElectionMessage message)
     {
         var sender = message.Sender;
         if (message.ClusterId != history.ClusterId && message.ClusterId != 0 && history.ClusterId != 0)
         {
-            if (_foreignServers.Add(sender.Server))
+            if (_otherClusterServers.Add(sender.Server))
             {
                 context.Print(
                     $"SERVER: ERROR: Server {sender.Server} belongs to another cluster and is ignored. "
-                        + History.ConflictAdvice
+                        + ZabHistory.ConflictRecoveryHint
                 );
             }
 
             return;
         }
 
-        _foreignServers.Remove(sender.Server);
+        _otherClusterServers.Remove(sender.Server);
         switch (message)
         {
-            case Election:
+            case ElectionRequest:
                 OnElection(sender);
                 break;
-            case HigherId when _state == State.AwaitingAnswers:
-                Enter(State.AwaitingCoordinator, context.Now + CoordinatorTimeout);
+            case HigherIdResponse when _state == State.AwaitingResponses:
+                TransitionTo(State.AwaitingCoordinator, context.Now + CoordinatorTimeout);
                 break;
-            case HigherId when Leader == context.Self && !IsEstablished && sender.Position > history.Position:
+            case HigherIdResponse
+                when Leader == context.Self && !IsEstablished && sender.HistoryPosition > history.Position:
                 context.Print($"LEADER: Resigning, because server {sender.Server} has a more recent history");
                 Start();
                 break;
-            case LowerId when _state == State.AwaitingAnswers && _unanswered.Remove(sender.Server):
-                _lowerIdCount++;
-                WinIfAllAnswered();
+            case LowerIdResponse when _state == State.AwaitingResponses && _awaitedPeers.Remove(sender.Server):
+                _lowerIdResponseCount++;
+                WinIfAllResponded();
                 break;
-            case Coordinator coordinator:
+            case CoordinatorMessage coordinator:
                 OnCoordinator(coordinator);
                 break;
         }
@@ -143,54 +147,54 @@ internal sealed class BullyElection(NodeContext context, History history)
             context.Print($"FOLLOWER: Lost connection to leader {server}");
             Start();
         }
-        else if (_state == State.AwaitingAnswers && _unanswered.Remove(server))
+        else if (_state == State.AwaitingResponses && _awaitedPeers.Remove(server))
         {
-            WinIfAllAnswered();
+            WinIfAllResponded();
         }
     }
 
     public void Tick()
     {
-        if (context.Now < NextTick)
+        if (context.Now < NextTickAt)
         {
             return;
         }
 
-        if (_state == State.AwaitingAnswers)
+        if (_state == State.AwaitingResponses)
         {
-            Win();
+            DeclareVictory();
         }
         else
         {
-            HoldElection();
+            SendElection();
         }
     }
 
-    private void HoldElection()
+    private void SendElection()
     {
         context.Print($"Sending out election to {context.Peers.Count} servers");
         _lastElectionAt = context.Now;
-        _lowerIdCount = 0;
-        _unanswered.UnionWith(context.Peers);
+        _lowerIdResponseCount = 0;
+        _awaitedPeers.UnionWith(context.Peers);
         foreach (var peer in context.Peers)
         {
-            Send(peer, new Election(OwnRank));
+            Send(peer, new ElectionRequest(OwnRank));
         }
 
-        Enter(State.AwaitingAnswers, context.Now + AnswerTimeout);
-        WinIfAllAnswered();
+        TransitionTo(State.AwaitingResponses, context.Now + ResponseTimeout);
+        WinIfAllResponded();
     }
 
-    private void OnElection(Rank candidate)
+    private void OnElection(ElectionRank candidate)
     {
         if (Leader == context.Self)
         {
             // This precedes the answer, so that a higher candidate finds an established leader before it wins.
-            Announce(candidate.Server);
+            SendCoordinator(candidate.Server);
         }
 
         var isHigher = OwnRank > candidate;
-        Send(candidate.Server, isHigher ? new HigherId(OwnRank) : new LowerId(OwnRank));
+        Send(candidate.Server, isHigher ? new HigherIdResponse(OwnRank) : new LowerIdResponse(OwnRank));
 
         var hasLeaderResigned = candidate.Server == Leader;
         if (hasLeaderResigned || (isHigher && _state == State.AwaitingCoordinator))
@@ -199,7 +203,7 @@ internal sealed class BullyElection(NodeContext context, History history)
         }
     }
 
-    private void OnCoordinator(Coordinator coordinator)
+    private void OnCoordinator(CoordinatorMessage coordinator)
     {
         var claimant = coordinator.Sender;
         if (IsEstablished || claimant.Server == Leader)
@@ -208,45 +212,47 @@ internal sealed class BullyElection(NodeContext context, History history)
         }
 
         // A coordinator with an older history has won only because it missed an answer. It is rejected.
-        if (claimant.Position < history.Position)
+        if (claimant.HistoryPosition < history.Position)
         {
-            Send(claimant.Server, new HigherId(OwnRank));
+            Send(claimant.Server, new HigherIdResponse(OwnRank));
             return;
         }
 
         var isHighest = claimant > OwnRank && (_coordinator is null || claimant > _coordinator.Sender);
         if (isHighest || coordinator.IsEstablished)
         {
-            Decide(coordinator);
+            AcceptCoordinator(coordinator);
         }
     }
 
-    private void WinIfAllAnswered()
+    private void WinIfAllResponded()
     {
-        if (_unanswered.Count == 0)
+        if (_awaitedPeers.Count == 0)
         {
-            Win();
+            DeclareVictory();
         }
     }
 
-    private void Win()
+    private void DeclareVictory()
     {
-        context.Print($"This server won the election: {_lowerIdCount} servers answered lower_id and none higher_id");
-        Decide(new Coordinator(OwnRank, IsEstablished: false, context.Token));
+        context.Print(
+            $"This server won the election: {_lowerIdResponseCount} servers answered lower_id and none higher_id"
+        );
+        AcceptCoordinator(new CoordinatorMessage(OwnRank, IsEstablished: false, context.LeaderToken));
         foreach (var peer in context.Peers)
         {
-            Announce(peer);
+            SendCoordinator(peer);
         }
     }
 
-    private void Decide(Coordinator coordinator)
+    private void AcceptCoordinator(CoordinatorMessage coordinator)
     {
         _coordinator = coordinator;
-        Enter(State.Decided, Instant.Forever);
+        TransitionTo(State.Decided, Instant.DistantFuture);
     }
 
     private void Send(int server, ElectionMessage message) =>
         context.Send(server, message with { ClusterId = history.ClusterId });
 
-    private void Enter(State state, Instant timeoutAt) => (_state, NextTick) = (state, timeoutAt);
+    private void TransitionTo(State state, Instant timeoutAt) => (_state, NextTickAt) = (state, timeoutAt);
 }

@@ -14,7 +14,7 @@ internal sealed record FileCommand(string Operation, string File, string Text)
     private static readonly char[] AsciiWhitespace = [' ', '\t', '\n', '\r', '\v', '\f'];
 
     /// <summary>Whether the command is a transaction, which the leader must order.</summary>
-    public bool IsChange => Operation != "read";
+    public bool IsWrite => Operation != "read";
 
     public int Length => Operation.Length + File.Length + Text.Length;
 
@@ -26,11 +26,11 @@ internal sealed record FileCommand(string Operation, string File, string Text)
     public static bool TryParse(string line, [NotNullWhen(true)] out FileCommand? command)
     {
         var isValid = line.Length <= MaxLength && !line.Contains('\uFFFD');
-        var words = isValid ? line.Split(AsciiWhitespace, StringSplitOptions.RemoveEmptyEntries) : [];
-        command = words switch
+        var parts = isValid ? line.Split(AsciiWhitespace, StringSplitOptions.RemoveEmptyEntries) : [];
+        command = parts switch
         {
-            ["create" or "delete" or "read", var file] => new FileCommand(words[0], file, ""),
-            ["append", var file, _, ..] => new FileCommand("append", file, string.Join(' ', words.AsSpan(2))),
+            ["create" or "delete" or "read", var file] => new FileCommand(parts[0], file, ""),
+            ["append", var file, _, ..] => new FileCommand("append", file, string.Join(' ', parts.AsSpan(2))),
             _ => null,
         };
         return command is not null;

@@ -10,7 +10,7 @@ internal sealed class FileSystem
     /// <summary>
     /// Readers share one response until the file changes, so many reads of a large file cost one copy.
     /// </summary>
-    private readonly Dictionary<string, string> _readResponses = [];
+    private readonly Dictionary<string, string> _cachedReadResponses = [];
 
     public string Read(string file)
     {
@@ -19,20 +19,20 @@ internal sealed class FileSystem
             return $"SERVER: ERROR: FILE '{file}' NOT IN FILESYSTEM AT THIS TIME";
         }
 
-        if (!_readResponses.TryGetValue(file, out var response))
+        if (!_cachedReadResponses.TryGetValue(file, out var response))
         {
             response = $"SERVER: READING FILE '{file}':\n{contents}";
-            _readResponses[file] = response;
+            _cachedReadResponses[file] = response;
         }
 
         return response;
     }
 
     /// <summary>Applies a committed change. A change that fails does so in the same way on every server.</summary>
-    public string Apply(FileCommand change)
+    public string Apply(FileCommand command)
     {
-        var (operation, file, text) = change;
-        _readResponses.Remove(file);
+        var (operation, file, text) = command;
+        _cachedReadResponses.Remove(file);
         switch (operation)
         {
             case "create" when _files.TryAdd(file, new StringBuilder()):

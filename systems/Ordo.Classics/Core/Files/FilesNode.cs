@@ -5,12 +5,12 @@ namespace Ordo.Classics.Core.Files;
 /// <summary>The configuration of one <see cref="FilesNode"/>.</summary>
 /// <param name="Self">The number of this server.</param>
 /// <param name="Servers">The numbers of all servers.</param>
-/// <param name="FirstId">
+/// <param name="IdSeed">
 /// A large random number, drawn at every start. Request IDs and session IDs count up from it, so they differ from those
 /// of other servers and of earlier runs without being stored.
 /// </param>
-/// <param name="Token">The server's <see cref="NodeContext.Token"/>. No other number may reveal it.</param>
-internal sealed record FilesNodeOptions(int Self, IReadOnlyList<int> Servers, long FirstId, long Token)
+/// <param name="LeaderToken">The server's <see cref="NodeContext.LeaderToken"/>. No other number may reveal it.</param>
+internal sealed record FilesNodeOptions(int Self, IReadOnlyList<int> Servers, long IdSeed, long LeaderToken)
 {
     /// <summary>How much history the leader sends to a follower before the follower must confirm the receipt.</summary>
     public int ReplayWindowBytes { get; init; } = 256 * 1024;
@@ -29,28 +29,28 @@ internal sealed class FilesNode : INode<Message>
 
     private readonly FilesNodeOptions _options;
     private readonly NodeContext _context;
-    private readonly History _history;
+    private readonly ZabHistory _history;
     private readonly BullyElection _election;
 
     /// <summary>The changes that wait for their commit, by request ID. The oldest comes first.</summary>
-    private readonly SortedList<long, PendingRequest> _pending = [];
+    private readonly SortedList<long, PendingRequest> _pendingRequests = [];
 
     private ZabLeader? _leader;
     private ZabFollower? _follower;
     private FileSystem _files = new();
     private int _appliedCount;
 
-    /// <summary>The <see cref="History.ReplacementCount"/> of the history that the files were built from.</summary>
-    private int? _appliedReplacementCount;
+    /// <summary>The <see cref="ZabHistory.ResetCount"/> of the history that the files were built from.</summary>
+    private int? _appliedResetCount;
     private long _nextId;
 
     public FilesNode(FilesNodeOptions options, IReadOnlyList<byte[]> records)
     {
         _options = options;
-        _context = new NodeContext(options.Self, options.Servers, options.Token);
-        _history = new History(_context, records);
+        _context = new NodeContext(options.Self, options.Servers, options.LeaderToken);
+        _history = new ZabHistory(_context, records);
         _election = new BullyElection(_context, _history);
-        _nextId = options.FirstId + 1;
+        _nextId = options.IdSeed + 1;
     }
 
     /// <summary>Whether this server can start from a history file.</summary>
@@ -58,15 +58,18 @@ internal sealed class FilesNode : INode<Message>
     /// A history file lacks the epochs that a server has accepted and the proposals that it has acknowledged. It is
     /// therefore used only by a server that has no such state, and it does not make that server a voter.
     /// </remarks>
-    public bool CanImport => _history.AcceptedEpoch == 0;
+    public bool CanImportHistory => _history.AcceptedEpoch == 0;
 
     /// <summary>The contents of a history file for <see cref="Start"/> to import, or null.</summary>
     public IReadOnlyList<Transaction>? ImportedHistory { private get; set; }
 
-    public Instant NextTick =>
+    public Instant NextTickAt =>
         Instant.Min(
-            Instant.Min(_election.NextTick, _pending.Count > 0 ? _pending.Values[0].Deadline : Instant.Forever),
-            Instant.Min(_leader?.NextTick ?? Instant.Forever, _follower?.NextTick ?? Instant.Forever)
+            Instant.Min(
+                _election.NextTickAt,
+                _pendingRequests.Count > 0 ? _pendingRequests.Values[0].Deadline : Instant.DistantFuture
+            ),
+            Instant.Min(_leader?.NextTickAt ?? Instant.DistantFuture, _follower?.NextTickAt ?? Instant.DistantFuture)
         );
 
     public void Start(Instant now, Effects<Message> effects)
@@ -74,11 +77,11 @@ internal sealed class FilesNode : INode<Message>
         _context.BeginStep(now, effects);
         if (ImportedHistory is { } imported)
         {
-            Import(imported);
+            ImportHistory(imported);
         }
 
         _election.Start();
-        FinishStep();
+        EndStep();
     }
 
     public void Receive(Address from, Message message, Instant now, Effects<Message> effects)
@@ -93,7 +96,7 @@ internal sealed class FilesNode : INode<Message>
             Dispatch((int)from.Number, message);
         }
 
-        FinishStep();
+        EndStep();
     }
 
     public void OnDisconnected(Address peer, Instant now, Effects<Message> effects)
@@ -101,7 +104,7 @@ internal sealed class FilesNode : INode<Message>
         _context.BeginStep(now, effects);
         _leader?.OnDisconnected((int)peer.Number);
         _election.OnDisconnected((int)peer.Number);
-        FinishStep();
+        EndStep();
     }
 
     public void Tick(Instant now, Effects<Message> effects)
@@ -109,29 +112,29 @@ internal sealed class FilesNode : INode<Message>
         _context.BeginStep(now, effects);
         _election.Tick();
         _follower?.Tick();
-        if (_leader is not null && _leader.NextTick <= now)
+        if (_leader is not null && _leader.NextTickAt <= now)
         {
             _leader.Tick();
 
             // The announcement is repeated, so that the two sides of a partition find each other when it ends.
-            foreach (var server in _leader.AbsentServers)
+            foreach (var server in _leader.DisconnectedPeers)
             {
-                _election.Announce(server);
+                _election.SendCoordinator(server);
             }
         }
 
         FailExpiredRequests();
-        FinishStep();
+        EndStep();
     }
 
-    private void Import(IReadOnlyList<Transaction> transactions)
+    private void ImportHistory(IReadOnlyList<Transaction> transactions)
     {
-        if (!CanImport)
+        if (!CanImportHistory)
         {
             throw new InvalidOperationException("A server that has joined a cluster cannot import a history.");
         }
 
-        _history.BeginReplay(keptCount: 0);
+        _history.BeginReplay(prefixLength: 0);
         foreach (var transaction in transactions)
         {
             _history.AppendToReplay(transaction);
@@ -164,10 +167,10 @@ internal sealed class FilesNode : INode<Message>
         }
     }
 
-    private void FinishStep()
+    private void EndStep()
     {
         UpdateRoles();
-        while (_context.Loopback.TryDequeue(out var message))
+        while (_context.LoopbackQueue.TryDequeue(out var message))
         {
             Dispatch(_context.Self, message);
             UpdateRoles();
@@ -195,10 +198,10 @@ internal sealed class FilesNode : INode<Message>
             return;
         }
 
-        _context.Loopback.Clear();
+        _context.LoopbackQueue.Clear();
         _leader =
             _election.Leader == _context.Self ? new ZabLeader(_context, _history, _options.ReplayWindowBytes) : null;
-        _follower = _election.Announcement is { } winner
+        _follower = _election.CurrentCoordinator is { } winner
             ? new ZabFollower(_context, _history, winner, sessionId: _nextId++)
             : null;
         _follower?.Start();
@@ -206,20 +209,20 @@ internal sealed class FilesNode : INode<Message>
 
     private void OnClientRequest(Address client, FileCommand command)
     {
-        if (!command.IsChange)
+        if (!command.IsWrite)
         {
             Respond(client, _files.Read(command.File));
             return;
         }
 
-        if (_pending.Count >= MaxPendingRequests)
+        if (_pendingRequests.Count >= MaxPendingRequests)
         {
             Respond(client, $"    SERVER: ERROR: TOO MANY PENDING COMMANDS, '{command}' NOT COMMITTED\n");
             return;
         }
 
         var request = new PendingRequest(_nextId++, client, command, _context.Now + RequestTimeout);
-        _pending.Add(request.Id, request);
+        _pendingRequests.Add(request.Id, request);
         if (_follower is { IsReady: true })
         {
             Forward(_follower, request);
@@ -234,7 +237,7 @@ internal sealed class FilesNode : INode<Message>
     private void ForwardPendingRequests(ZabFollower follower)
     {
         var loggedIds = _history.Transactions.Skip(_appliedCount).Select(logged => logged.RequestId).ToHashSet();
-        foreach (var request in _pending.Values.Where(request => !loggedIds.Contains(request.Id)))
+        foreach (var request in _pendingRequests.Values.Where(request => !loggedIds.Contains(request.Id)))
         {
             Forward(follower, request);
         }
@@ -243,14 +246,16 @@ internal sealed class FilesNode : INode<Message>
     private static void Forward(ZabFollower follower, PendingRequest request)
     {
         request.WasSent = true;
-        follower.Request(request.Command, request.Id);
+        follower.SendRequest(request.Command, request.Id);
     }
 
     private void FailExpiredRequests()
     {
-        while (_pending.Count > 0 && _pending.Values[0] is var request && request.Deadline <= _context.Now)
+        while (
+            _pendingRequests.Count > 0 && _pendingRequests.Values[0] is var request && request.Deadline <= _context.Now
+        )
         {
-            _pending.RemoveAt(0);
+            _pendingRequests.RemoveAt(0);
             Respond(
                 request.Client,
                 request.WasSent
@@ -263,12 +268,12 @@ internal sealed class FilesNode : INode<Message>
     /// <summary>Brings the files up to date within one step, so a reader never sees a part of a replay.</summary>
     private void ApplyCommitted()
     {
-        var isRebuilt = _appliedReplacementCount != _history.ReplacementCount;
+        var isRebuilt = _appliedResetCount != _history.ResetCount;
         if (isRebuilt)
         {
             _files = new FileSystem();
             _appliedCount = 0;
-            _appliedReplacementCount = _history.ReplacementCount;
+            _appliedResetCount = _history.ResetCount;
         }
         else if (_appliedCount == _history.CommittedCount)
         {
@@ -277,11 +282,11 @@ internal sealed class FilesNode : INode<Message>
 
         var transactions = _history.Transactions.Take(_appliedCount.._history.CommittedCount).ToList();
         _appliedCount = _history.CommittedCount;
-        _context.Effects.Send(Address.Host, new Applied(transactions, IsWholeHistory: isRebuilt));
+        _context.Effects.Send(Address.Host, new TransactionsApplied(transactions, IsFullHistory: isRebuilt));
         foreach (var transaction in transactions)
         {
             var response = _files.Apply(transaction.Command);
-            if (_pending.Remove(transaction.RequestId, out var request))
+            if (_pendingRequests.Remove(transaction.RequestId, out var request))
             {
                 Respond(request.Client, response);
             }

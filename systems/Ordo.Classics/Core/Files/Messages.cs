@@ -4,26 +4,27 @@ namespace Ordo.Classics.Core.Files;
 internal abstract record Message;
 
 /// <summary>A message of the bully election. It travels to the receiver's server port.</summary>
-internal abstract record ElectionMessage(Rank Sender) : Message
+internal abstract record ElectionMessage(ElectionRank Sender) : Message
 {
-    /// <summary>The <see cref="History.ClusterId"/> of the sender.</summary>
+    /// <summary>The <see cref="ZabHistory.ClusterId"/> of the sender.</summary>
     public long ClusterId { get; init; }
 }
 
 /// <summary>Starts an election.</summary>
-internal sealed record Election(Rank Sender) : ElectionMessage(Sender);
+internal sealed record ElectionRequest(ElectionRank Sender) : ElectionMessage(Sender);
 
 /// <summary>Answers an election: the sender ranks higher than the candidate.</summary>
-internal sealed record HigherId(Rank Sender) : ElectionMessage(Sender);
+internal sealed record HigherIdResponse(ElectionRank Sender) : ElectionMessage(Sender);
 
 /// <summary>Answers an election: the sender ranks lower than the candidate.</summary>
-internal sealed record LowerId(Rank Sender) : ElectionMessage(Sender);
+internal sealed record LowerIdResponse(ElectionRank Sender) : ElectionMessage(Sender);
 
 /// <summary>Announces that the sender has won.</summary>
 /// <param name="Sender">The winner.</param>
 /// <param name="IsEstablished">Whether a quorum already follows it.</param>
-/// <param name="Token">The winner's <see cref="NodeContext.Token"/>.</param>
-internal sealed record Coordinator(Rank Sender, bool IsEstablished, long Token) : ElectionMessage(Sender);
+/// <param name="LeaderToken">The winner's <see cref="NodeContext.LeaderToken"/>.</param>
+internal sealed record CoordinatorMessage(ElectionRank Sender, bool IsEstablished, long LeaderToken)
+    : ElectionMessage(Sender);
 
 /// <summary>
 /// A message from a follower to the leader. It travels on the follower's connection to the leader port.
@@ -36,30 +37,30 @@ internal abstract record FollowerMessage : Message;
 /// <param name="AcceptedEpoch">The last epoch that the follower has accepted, or 0.</param>
 /// <param name="CommittedCount">The number of transactions that the follower has committed.</param>
 /// <param name="Checksum">The checksum of those transactions.</param>
-/// <param name="Token">The token from the leader's <see cref="Coordinator"/> message.</param>
+/// <param name="LeaderToken">The token from the leader's <see cref="CoordinatorMessage"/> message.</param>
 internal sealed record FollowerInfo(
-    Rank Sender,
+    ElectionRank Sender,
     long SessionId,
     long AcceptedEpoch,
     int CommittedCount,
     ulong Checksum,
-    long Token
+    long LeaderToken
 ) : FollowerMessage;
 
 /// <summary>Promises to accept nothing from an earlier epoch. This is ACK-E in the paper.</summary>
-internal sealed record EpochAcknowledge : FollowerMessage;
+internal sealed record EpochAck : FollowerMessage;
 
 /// <summary>Confirms that the leader's history is durable on the follower. This is ACK-LD in the paper.</summary>
-internal sealed record NewLeaderAcknowledge : FollowerMessage;
+internal sealed record NewLeaderAck : FollowerMessage;
 
 /// <summary>Asks the leader to order a client's change.</summary>
 internal sealed record TransactionRequest(FileCommand Command, int Origin, long RequestId) : FollowerMessage;
 
 /// <summary>Confirms that a proposal is durable on the follower.</summary>
-internal sealed record TransactionAcknowledge(Transaction Transaction) : FollowerMessage;
+internal sealed record TransactionAck(Transaction Transaction) : FollowerMessage;
 
 /// <summary>Confirms that the follower has handled everything up to the heartbeat with this number.</summary>
-internal sealed record HeartbeatAcknowledge(long Number) : FollowerMessage;
+internal sealed record HeartbeatAck(long Number) : FollowerMessage;
 
 /// <summary>A message from the leader to a follower. It travels on the same connection.</summary>
 internal abstract record LeaderMessage : Message;
@@ -73,8 +74,8 @@ internal sealed record HistoryConflict : LeaderMessage;
 /// <summary>Proposes a new epoch. This is NEWEPOCH in the paper.</summary>
 internal sealed record NewEpoch(long Epoch) : LeaderMessage;
 
-/// <summary>Starts the replay of the leader's history after its first <paramref name="KeptCount"/> entries.</summary>
-internal sealed record HistoryReplay(int KeptCount) : LeaderMessage;
+/// <summary>Starts the replay of the leader's history after its first <paramref name="PrefixLength"/> entries.</summary>
+internal sealed record HistoryReplay(int PrefixLength) : LeaderMessage;
 
 /// <summary>Ends the replay and asks the follower to adopt the history. This is NEWLEADER in the paper.</summary>
 internal sealed record NewLeader(long Epoch, int CommittedCount) : LeaderMessage;
@@ -99,5 +100,5 @@ internal sealed record ClientResponse(string Text) : Message;
 
 /// <summary>Reports to the host which transactions were applied, for the history file.</summary>
 /// <param name="Transactions">The transactions, in order.</param>
-/// <param name="IsWholeHistory">Whether they replace all that were reported before.</param>
-internal sealed record Applied(IReadOnlyList<Transaction> Transactions, bool IsWholeHistory) : Message;
+/// <param name="IsFullHistory">Whether they replace all that were reported before.</param>
+internal sealed record TransactionsApplied(IReadOnlyList<Transaction> Transactions, bool IsFullHistory) : Message;

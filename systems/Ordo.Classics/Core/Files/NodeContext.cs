@@ -7,8 +7,8 @@ namespace Ordo.Classics.Core.Files;
 /// </summary>
 /// <param name="self">The number of this server.</param>
 /// <param name="servers">The numbers of all configured servers.</param>
-/// <param name="token">A random number that is drawn at every start.</param>
-internal sealed class NodeContext(int self, IReadOnlyList<int> servers, long token)
+/// <param name="leaderToken">A random number that is drawn at every start.</param>
+internal sealed class NodeContext(int self, IReadOnlyList<int> servers, long leaderToken)
 {
     public int Self => self;
 
@@ -18,22 +18,22 @@ internal sealed class NodeContext(int self, IReadOnlyList<int> servers, long tok
     /// give the leader an epoch that no real quorum has accepted. The token is sent only to the configured server
     /// ports, so a follower that knows it listens on one of them.
     /// </remarks>
-    public long Token => token;
+    public long LeaderToken => leaderToken;
 
     /// <summary>Decides which epochs of other servers are plausible. Using them up takes more than 30 years.</summary>
-    public RisingLimit EpochLimit { get; } = new(step: 1L << 32, interval: TimeSpan.FromSeconds(1));
+    public RateLimitedCeiling EpochLimit { get; } = new(step: 1L << 32, interval: TimeSpan.FromSeconds(1));
 
     public IReadOnlyList<int> Peers { get; } = [.. servers.Where(server => server != self)];
 
     /// <summary>The size of a majority of the configured servers.</summary>
-    public int Quorum { get; } = (servers.Count / 2) + 1;
+    public int QuorumSize { get; } = (servers.Count / 2) + 1;
 
     public Instant Now { get; private set; }
 
     public Effects<Message> Effects { get; private set; } = new();
 
     /// <summary>Messages between the leader role and the follower role of this server. Every step empties it.</summary>
-    public Queue<Message> Loopback { get; } = [];
+    public Queue<Message> LoopbackQueue { get; } = [];
 
     public void BeginStep(Instant now, Effects<Message> effects) => (Now, Effects) = (now, effects);
 
@@ -41,11 +41,11 @@ internal sealed class NodeContext(int self, IReadOnlyList<int> servers, long tok
     {
         if (server == self)
         {
-            Loopback.Enqueue(message);
+            LoopbackQueue.Enqueue(message);
         }
         else
         {
-            Effects.Send(Address.Node(server), message);
+            Effects.Send(Address.ForNode(server), message);
         }
     }
 

@@ -49,13 +49,13 @@ internal sealed class ZabLeader
     private const int TransactionOverheadBytes = 64;
 
     private readonly NodeContext _context;
-    private readonly History _ownHistory;
+    private readonly ZabHistory _ownHistory;
     private readonly int _replayWindowBytes;
-    private readonly SortedDictionary<int, Session> _sessions = [];
+    private readonly SortedDictionary<int, FollowerSession> _sessions = [];
 
     /// <summary>The initial history of the epoch, followed by the proposals of the epoch.</summary>
     private readonly List<Transaction> _history;
-    private readonly int _initialCount;
+    private readonly int _initialHistoryLength;
     private readonly Zxid _initialPosition;
 
     private Phase _phase = Phase.AwaitingQuorum;
@@ -68,16 +68,16 @@ internal sealed class ZabLeader
     /// <param name="replayWindowBytes">
     /// How much history is sent to a follower before it must confirm the receipt.
     /// </param>
-    public ZabLeader(NodeContext context, History ownHistory, int replayWindowBytes)
+    public ZabLeader(NodeContext context, ZabHistory ownHistory, int replayWindowBytes)
     {
         _context = context;
         _ownHistory = ownHistory;
         _replayWindowBytes = replayWindowBytes;
         _history = [.. ownHistory.Transactions];
-        _initialCount = _history.Count;
+        _initialHistoryLength = _history.Count;
         _initialPosition = ownHistory.Position;
         _committedCount = ownHistory.CommittedCount;
-        NextTick = context.Now + HeartbeatInterval;
+        NextTickAt = context.Now + HeartbeatInterval;
     }
 
     private enum Phase
@@ -89,10 +89,10 @@ internal sealed class ZabLeader
     }
 
     /// <summary>The progress of one follower, in order.</summary>
-    private enum Stage
+    private enum FollowerStage
     {
         Connected,
-        AwaitingConfirmation,
+        AwaitingLeadershipConfirmation,
         EpochProposed,
         EpochAccepted,
         Replaying,
@@ -100,13 +100,13 @@ internal sealed class ZabLeader
         Synchronized,
     }
 
-    public Instant NextTick { get; private set; }
+    public Instant NextTickAt { get; private set; }
 
     /// <summary>Why this server must stop leading, or null.</summary>
     public string? ResignationReason { get; private set; }
 
     /// <summary>The servers that do not follow this leader at the moment.</summary>
-    public IEnumerable<int> AbsentServers => _context.Peers.Where(peer => !_sessions.ContainsKey(peer));
+    public IEnumerable<int> DisconnectedPeers => _context.Peers.Where(peer => !_sessions.ContainsKey(peer));
 
     /// <summary>
     /// Whether no connected server has ever adopted a history. It is enough to check the leader, because it resigns if
@@ -130,20 +130,21 @@ internal sealed class ZabLeader
         session.LastSeenAt = _context.Now;
         switch (message)
         {
-            case EpochAcknowledge when session.Stage == Stage.EpochProposed:
-                OnEpochAcknowledge(session);
+            case EpochAck when session.Stage == FollowerStage.EpochProposed:
+                OnEpochAck(session);
                 break;
-            case NewLeaderAcknowledge when session.Stage == Stage.NewLeaderProposed:
-                OnNewLeaderAcknowledge(session);
+            case NewLeaderAck when session.Stage == FollowerStage.NewLeaderProposed:
+                OnNewLeaderAck(session);
                 break;
-            case TransactionRequest request when session.Stage == Stage.Synchronized && _phase == Phase.Broadcast:
+            case TransactionRequest request
+                when session.Stage == FollowerStage.Synchronized && _phase == Phase.Broadcast:
                 Propose(request);
                 break;
-            case TransactionAcknowledge acknowledge when session.Stage == Stage.Synchronized:
-                OnTransactionAcknowledge(session, acknowledge.Transaction.Zxid);
+            case TransactionAck ack when session.Stage == FollowerStage.Synchronized:
+                OnTransactionAck(session, ack.Transaction.Zxid);
                 break;
-            case HeartbeatAcknowledge acknowledge when acknowledge.Number <= _heartbeatNumber:
-                OnHeartbeatAcknowledge(session, acknowledge.Number);
+            case HeartbeatAck ack when ack.Number <= _heartbeatNumber:
+                OnHeartbeatAck(session, ack.Number);
                 break;
         }
     }
@@ -160,11 +161,13 @@ internal sealed class ZabLeader
     /// <summary>Drops the silent followers and sends a heartbeat to the others.</summary>
     public void Tick()
     {
-        NextTick = _context.Now + HeartbeatInterval;
+        NextTickAt = _context.Now + HeartbeatInterval;
         _heartbeatNumber++;
         foreach (var (server, session) in _sessions.ToList())
         {
-            var timeout = session.Stage is Stage.Replaying or Stage.NewLeaderProposed ? ReplayTimeout : SessionTimeout;
+            var timeout = session.Stage is FollowerStage.Replaying or FollowerStage.NewLeaderProposed
+                ? ReplayTimeout
+                : SessionTimeout;
             if (server != _context.Self && _context.Now - session.LastSeenAt > timeout)
             {
                 OnDisconnected(server);
@@ -185,7 +188,7 @@ internal sealed class ZabLeader
 
     private void OnFollowerInfo(int server, FollowerInfo info)
     {
-        if (info.Token != _context.Token)
+        if (info.LeaderToken != _context.LeaderToken)
         {
             return; // The message is forged, or it answers an announcement from before this server's restart.
         }
@@ -197,7 +200,7 @@ internal sealed class ZabLeader
             return;
         }
 
-        var session = new Session(server, info, _heartbeatNumber) { LastSeenAt = _context.Now };
+        var session = new FollowerSession(server, info, _heartbeatNumber) { LastSeenAt = _context.Now };
         _sessions[server] = session;
         _context.Send(server, new LeaderInfo(info.SessionId));
 
@@ -213,19 +216,19 @@ internal sealed class ZabLeader
         }
         else if (_phase != Phase.Discovery)
         {
-            Admit(session);
+            AdmitFollower(session);
         }
     }
 
-    private void OnFollowerBeforeQuorum(Session session)
+    private void OnFollowerBeforeQuorum(FollowerSession session)
     {
-        if (session.Info.Sender.Position > _initialPosition)
+        if (session.Info.Sender.HistoryPosition > _initialPosition)
         {
             ResignationReason = $"server {session.Server} has a more recent history";
         }
         else if (HasConflict(session))
         {
-            Reject(session);
+            RejectFollower(session);
         }
         else if (!CanVote(session))
         {
@@ -234,17 +237,17 @@ internal sealed class ZabLeader
         else
         {
             ProposeEpochToQuorum();
-            if (_phase == Phase.AwaitingQuorum && IsNewCluster && _sessions.Count == _context.Quorum)
+            if (_phase == Phase.AwaitingQuorum && IsNewCluster && _sessions.Count == _context.QuorumSize)
             {
                 _context.Print(
                     "LEADER: Waiting before starting a new cluster, in case one of these servers has a history: "
-                        + string.Join(", ", AbsentServers)
+                        + string.Join(", ", DisconnectedPeers)
                 );
             }
         }
     }
 
-    private void ReportEmptyFollower(Session session)
+    private void ReportEmptyFollower(FollowerSession session)
     {
         _context.Print(
             $"LEADER: Server {session.Server} is new or has lost its data, so it cannot vote until a quorum of servers "
@@ -252,7 +255,7 @@ internal sealed class ZabLeader
         );
         var emptyCount = _sessions.Values.Count(other => !CanVote(other));
         var serverCount = _context.Peers.Count + 1;
-        if (serverCount - emptyCount < _context.Quorum)
+        if (serverCount - emptyCount < _context.QuorumSize)
         {
             _context.Print(
                 "LEADER: ERROR: Too few servers have data to form a quorum, so changes fail until a manual recovery. "
@@ -265,26 +268,26 @@ internal sealed class ZabLeader
     /// A server that has never accepted an epoch may have lost its disk, and with it transactions that it acknowledged.
     /// It counts only in a new cluster.
     /// </summary>
-    private bool CanVote(Session session) => IsNewCluster || !session.IsEmpty;
+    private bool CanVote(FollowerSession session) => IsNewCluster || !session.IsEmpty;
 
     /// <summary>Whether every server is connected, or a quorum has been connected for the bootstrap delay.</summary>
     /// <remarks>
     /// With every heartbeat, this server announces itself to the absent servers. One that has a history answers
     /// <c>higher_id</c>, which ends this attempt to lead.
     /// </remarks>
-    private bool MayBootstrap()
+    private bool CanBootstrap()
     {
         var waitedCount = _sessions.Values.Count(session =>
             _heartbeatNumber - session.OpenedAtHeartbeat >= BootstrapDelayHeartbeats
         );
-        return !AbsentServers.Any() || waitedCount >= _context.Quorum;
+        return !DisconnectedPeers.Any() || waitedCount >= _context.QuorumSize;
     }
 
     /// <summary>Sends NEWEPOCH once a quorum has connected. Every member of that quorum must acknowledge it.</summary>
     private void ProposeEpochToQuorum()
     {
         var quorum = _sessions.Values.Where(CanVote).ToList();
-        if (quorum.Count < _context.Quorum || (IsNewCluster && !MayBootstrap()))
+        if (quorum.Count < _context.QuorumSize || (IsNewCluster && !CanBootstrap()))
         {
             return;
         }
@@ -293,20 +296,20 @@ internal sealed class ZabLeader
         _phase = Phase.Discovery;
         foreach (var session in quorum)
         {
-            session.Stage = Stage.EpochProposed;
+            session.Stage = FollowerStage.EpochProposed;
             _context.Send(session.Server, new NewEpoch(_epoch));
         }
     }
 
-    private void OnEpochAcknowledge(Session session)
+    private void OnEpochAck(FollowerSession session)
     {
-        session.Stage = Stage.EpochAccepted;
-        if (_sessions.Values.All(other => other.Stage != Stage.EpochProposed))
+        session.Stage = FollowerStage.EpochAccepted;
+        if (_sessions.Values.All(other => other.Stage != FollowerStage.EpochProposed))
         {
             _phase = Phase.Synchronization;
             foreach (var follower in _sessions.Values.ToList())
             {
-                Admit(follower);
+                AdmitFollower(follower);
             }
         }
     }
@@ -317,16 +320,17 @@ internal sealed class ZabLeader
     /// after the discovery it contains everything that any server has committed. A conflict therefore proves that a
     /// quorum has lost data. A server that has only imported a file has not been part of a cluster.
     /// </remarks>
-    private bool HasConflict(Session session) => session.Info.Sender.Position.Epoch > 0 && !HasPrefix(session);
+    private bool HasConflict(FollowerSession session) =>
+        session.Info.Sender.HistoryPosition.Epoch > 0 && !HasCommittedPrefix(session);
 
     /// <summary>Whether this history starts with the transactions that the follower has committed.</summary>
-    private bool HasPrefix(Session session) =>
-        _ownHistory.ChecksumOf(session.Info.CommittedCount) == session.Info.Checksum;
+    private bool HasCommittedPrefix(FollowerSession session) =>
+        _ownHistory.GetPrefixChecksum(session.Info.CommittedCount) == session.Info.Checksum;
 
-    private void Reject(Session session)
+    private void RejectFollower(FollowerSession session)
     {
         _context.Print(
-            $"LEADER: ERROR: Server {session.Server} has committed a different history. {History.ConflictAdvice}"
+            $"LEADER: ERROR: Server {session.Server} has committed a different history. {ZabHistory.ConflictRecoveryHint}"
         );
         _context.Send(session.Server, new HistoryConflict());
         _sessions.Remove(session.Server);
@@ -341,15 +345,15 @@ internal sealed class ZabLeader
     /// acknowledged a heartbeat that was sent after it connected. That quorum overlaps the quorum of any discovery in
     /// which the follower took part, which proves that no later epoch depends on its promise.
     /// </remarks>
-    private void Admit(Session session)
+    private void AdmitFollower(FollowerSession session)
     {
         if (HasConflict(session))
         {
-            Reject(session);
+            RejectFollower(session);
         }
-        else if (session.IsEmpty && session.Stage != Stage.EpochAccepted)
+        else if (session.IsEmpty && session.Stage != FollowerStage.EpochAccepted)
         {
-            session.Stage = Stage.AwaitingConfirmation;
+            session.Stage = FollowerStage.AwaitingLeadershipConfirmation;
             session.AwaitedHeartbeat = _heartbeatNumber + 1;
         }
         else
@@ -358,17 +362,19 @@ internal sealed class ZabLeader
         }
     }
 
-    private void OnHeartbeatAcknowledge(Session session, long number)
+    private void OnHeartbeatAck(FollowerSession session, long number)
     {
         session.AcknowledgedHeartbeat = number;
-        if (session.Stage == Stage.Replaying && number >= session.AwaitedHeartbeat)
+        if (session.Stage == FollowerStage.Replaying && number >= session.AwaitedHeartbeat)
         {
             ContinueReplay(session);
         }
 
-        foreach (var waiting in _sessions.Values.Where(other => other.Stage == Stage.AwaitingConfirmation))
+        foreach (
+            var waiting in _sessions.Values.Where(other => other.Stage == FollowerStage.AwaitingLeadershipConfirmation)
+        )
         {
-            if (IsSynchronizedQuorum(follower => follower.AcknowledgedHeartbeat >= waiting.AwaitedHeartbeat))
+            if (HasSynchronizedQuorum(follower => follower.AcknowledgedHeartbeat >= waiting.AwaitedHeartbeat))
             {
                 BeginReplay(waiting);
             }
@@ -376,10 +382,10 @@ internal sealed class ZabLeader
     }
 
     /// <summary>Sends what the follower has not committed. An imported history that differs is replaced.</summary>
-    private void BeginReplay(Session session)
+    private void BeginReplay(FollowerSession session)
     {
-        session.Stage = Stage.Replaying;
-        session.ReplayedCount = HasPrefix(session) ? session.Info.CommittedCount : 0;
+        session.Stage = FollowerStage.Replaying;
+        session.ReplayedCount = HasCommittedPrefix(session) ? session.Info.CommittedCount : 0;
         var missingCount = _history.Count - session.ReplayedCount;
         if (missingCount > 0)
         {
@@ -392,12 +398,12 @@ internal sealed class ZabLeader
     }
 
     /// <summary>Sends the next window of the history, and NEWLEADER after the last one.</summary>
-    private void ContinueReplay(Session session)
+    private void ContinueReplay(FollowerSession session)
     {
         var sentBytes = 0;
         while (session.ReplayedCount < _history.Count && sentBytes < _replayWindowBytes)
         {
-            var transaction = _history[session.ReplayedCount] with { Origin = Transaction.Replayed };
+            var transaction = _history[session.ReplayedCount] with { Origin = Transaction.ReplayOrigin };
             var isCommitted = session.ReplayedCount < _committedCount;
             _context.Send(
                 session.Server,
@@ -414,24 +420,24 @@ internal sealed class ZabLeader
         }
         else
         {
-            session.Stage = Stage.NewLeaderProposed;
+            session.Stage = FollowerStage.NewLeaderProposed;
             _context.Send(session.Server, new NewLeader(_epoch, _committedCount));
         }
     }
 
-    private void OnNewLeaderAcknowledge(Session session)
+    private void OnNewLeaderAck(FollowerSession session)
     {
-        session.Stage = Stage.Synchronized;
+        session.Stage = FollowerStage.Synchronized;
         session.LoggedCount = session.ReplayedCount;
-        CommitWhatQuorumHasLogged();
+        AdvanceCommit();
         if (_phase == Phase.Broadcast)
         {
             _context.Send(session.Server, new NewLeaderCommit(_epoch));
         }
-        else if (IsSynchronizedQuorum(_ => true))
+        else if (HasSynchronizedQuorum(_ => true))
         {
             _phase = Phase.Broadcast;
-            Broadcast(new NewLeaderCommit(_epoch), Stage.Synchronized);
+            Broadcast(new NewLeaderCommit(_epoch), FollowerStage.Synchronized);
         }
     }
 
@@ -444,27 +450,27 @@ internal sealed class ZabLeader
             return;
         }
 
-        var zxid = new Zxid(_epoch, _history.Count - _initialCount);
+        var zxid = new Zxid(_epoch, _history.Count - _initialHistoryLength);
         var transaction = new Transaction(zxid, request.Command, request.Origin, request.RequestId);
         _history.Add(transaction);
-        Broadcast(new TransactionProposal(transaction), Stage.NewLeaderProposed);
+        Broadcast(new TransactionProposal(transaction), FollowerStage.NewLeaderProposed);
     }
 
     /// <summary>Followers log proposals in order, so an acknowledgment covers all earlier proposals too.</summary>
-    private void OnTransactionAcknowledge(Session session, Zxid zxid)
+    private void OnTransactionAck(FollowerSession session, Zxid zxid)
     {
-        if (zxid.Epoch == _epoch && zxid.Counter < _history.Count - _initialCount)
+        if (zxid.Epoch == _epoch && zxid.Counter < _history.Count - _initialHistoryLength)
         {
-            session.LoggedCount = _initialCount + (int)zxid.Counter + 1;
-            CommitWhatQuorumHasLogged();
+            session.LoggedCount = _initialHistoryLength + (int)zxid.Counter + 1;
+            AdvanceCommit();
         }
     }
 
-    private void CommitWhatQuorumHasLogged()
+    private void AdvanceCommit()
     {
-        while (IsSynchronizedQuorum(session => session.LoggedCount > _committedCount))
+        while (HasSynchronizedQuorum(session => session.LoggedCount > _committedCount))
         {
-            Broadcast(new TransactionCommit(_history[_committedCount]), Stage.NewLeaderProposed);
+            Broadcast(new TransactionCommit(_history[_committedCount]), FollowerStage.NewLeaderProposed);
             _committedCount++;
         }
     }
@@ -472,7 +478,7 @@ internal sealed class ZabLeader
     /// <summary>
     /// Sends a message to the followers that have reached a stage. The others get it in their replay.
     /// </summary>
-    private void Broadcast(LeaderMessage message, Stage minimumStage)
+    private void Broadcast(LeaderMessage message, FollowerStage minimumStage)
     {
         foreach (var session in _sessions.Values.Where(session => session.Stage >= minimumStage))
         {
@@ -480,16 +486,17 @@ internal sealed class ZabLeader
         }
     }
 
-    private bool IsSynchronizedQuorum(Func<Session, bool> condition) =>
-        _sessions.Values.Count(session => session.Stage == Stage.Synchronized && condition(session)) >= _context.Quorum;
+    private bool HasSynchronizedQuorum(Func<FollowerSession, bool> condition) =>
+        _sessions.Values.Count(session => session.Stage == FollowerStage.Synchronized && condition(session))
+        >= _context.QuorumSize;
 
-    private void ResignIfQuorumIsLost(Session ended)
+    private void ResignIfQuorumIsLost(FollowerSession closedSession)
     {
         var isLost = _phase switch
         {
             Phase.AwaitingQuorum => false,
-            Phase.Discovery => ended.Stage >= Stage.EpochProposed,
-            _ => _sessions.Values.Count(session => session.Stage >= Stage.Replaying) < _context.Quorum,
+            Phase.Discovery => closedSession.Stage >= FollowerStage.EpochProposed,
+            _ => _sessions.Values.Count(session => session.Stage >= FollowerStage.Replaying) < _context.QuorumSize,
         };
         if (isLost)
         {
@@ -498,7 +505,7 @@ internal sealed class ZabLeader
     }
 
     /// <summary>What the leader knows about one connected follower.</summary>
-    private sealed class Session(int server, FollowerInfo info, long openedAtHeartbeat)
+    private sealed class FollowerSession(int server, FollowerInfo info, long openedAtHeartbeat)
     {
         public int Server => server;
         public FollowerInfo Info => info;
@@ -507,7 +514,7 @@ internal sealed class ZabLeader
         /// <summary>Whether the follower has never accepted an epoch, as far as its disk shows.</summary>
         public bool IsEmpty => info.AcceptedEpoch == 0;
 
-        public Stage Stage { get; set; }
+        public FollowerStage Stage { get; set; }
         public Instant LastSeenAt { get; set; }
 
         /// <summary>How much of the history the follower has once the replay so far has arrived.</summary>
@@ -523,7 +530,7 @@ internal sealed class ZabLeader
 }
 
 /// <summary>The follower role of Zab. An instance serves one session with one leader.</summary>
-internal sealed class ZabFollower(NodeContext context, History history, Coordinator winner, long sessionId)
+internal sealed class ZabFollower(NodeContext context, ZabHistory history, CoordinatorMessage winner, long sessionId)
 {
     /// <summary>A rejected follower waits this long, because only the operator can resolve a conflict.</summary>
     private static readonly TimeSpan ConflictRetryDelay = TimeSpan.FromSeconds(5);
@@ -549,7 +556,7 @@ internal sealed class ZabFollower(NodeContext context, History history, Coordina
     /// <summary>Why this server must stop following the leader, or null.</summary>
     public string? FailureReason { get; private set; }
 
-    public Instant NextTick => Leader == context.Self ? Instant.Forever : _lastSeenAt + Timeout;
+    public Instant NextTickAt => Leader == context.Self ? Instant.DistantFuture : _lastSeenAt + Timeout;
 
     private TimeSpan Timeout =>
         _phase switch
@@ -561,12 +568,21 @@ internal sealed class ZabFollower(NodeContext context, History history, Coordina
 
     public void Start()
     {
-        var rank = new Rank(context.Self, history.Position);
-        var checksum = history.ChecksumOf(history.CommittedCount)!.Value;
-        Send(new FollowerInfo(rank, sessionId, history.AcceptedEpoch, history.CommittedCount, checksum, winner.Token));
+        var rank = new ElectionRank(context.Self, history.Position);
+        var checksum = history.GetPrefixChecksum(history.CommittedCount)!.Value;
+        Send(
+            new FollowerInfo(
+                rank,
+                sessionId,
+                history.AcceptedEpoch,
+                history.CommittedCount,
+                checksum,
+                winner.LeaderToken
+            )
+        );
     }
 
-    public void Request(FileCommand command, long requestId) =>
+    public void SendRequest(FileCommand command, long requestId) =>
         Send(new TransactionRequest(command, context.Self, requestId));
 
     public void Receive(LeaderMessage message)
@@ -583,26 +599,28 @@ internal sealed class ZabFollower(NodeContext context, History history, Coordina
                 _phase = Phase.Discovery;
                 break;
             case (_, Heartbeat heartbeat):
-                Send(new HeartbeatAcknowledge(heartbeat.Number));
+                Send(new HeartbeatAck(heartbeat.Number));
                 break;
-            case (_, NewEpoch proposal) when !IsPlausible(proposal.Epoch):
-            case (_, NewLeader adoption) when !IsPlausible(adoption.Epoch):
+            case (_, NewEpoch proposal) when !IsEpochPlausible(proposal.Epoch):
+            case (_, NewLeader newLeader) when !IsEpochPlausible(newLeader.Epoch):
                 FailureReason = "its epoch is too far ahead";
                 break;
 
             // Phase 1: discovery.
             case (Phase.Discovery, HistoryConflict):
-                context.Print($"FOLLOWER: ERROR: Leader {Leader} has a different history. {History.ConflictAdvice}");
+                context.Print(
+                    $"FOLLOWER: ERROR: Leader {Leader} has a different history. {ZabHistory.ConflictRecoveryHint}"
+                );
                 _phase = Phase.Rejected;
                 break;
             case (Phase.Discovery, NewEpoch proposal) when proposal.Epoch > history.AcceptedEpoch:
                 history.AcceptEpoch(proposal.Epoch);
-                Send(new EpochAcknowledge());
+                Send(new EpochAck());
                 break;
 
             // Phase 2: synchronization. Readers see the old files until the whole replay is adopted.
-            case (Phase.Discovery, HistoryReplay replay) when MayKeepOnly(replay.KeptCount):
-                history.BeginReplay(replay.KeptCount);
+            case (Phase.Discovery, HistoryReplay replay) when CanTruncateTo(replay.PrefixLength):
+                history.BeginReplay(replay.PrefixLength);
                 _phase = Phase.Replay;
                 break;
             case (Phase.Replay, TransactionCommit commit):
@@ -611,7 +629,7 @@ internal sealed class ZabFollower(NodeContext context, History history, Coordina
             case (Phase.Replay, TransactionProposal proposal):
                 history.AppendToReplay(proposal.Transaction);
                 break;
-            case (Phase.Replay, NewLeader proposal) when MayAdopt(proposal):
+            case (Phase.Replay, NewLeader proposal) when CanAdoptHistory(proposal):
                 OnNewLeader(proposal);
                 break;
             case (Phase.Synchronized, NewLeaderCommit):
@@ -637,19 +655,20 @@ internal sealed class ZabFollower(NodeContext context, History history, Coordina
 
     public void Tick()
     {
-        if (NextTick <= context.Now)
+        if (NextTickAt <= context.Now)
         {
             FailureReason = _phase == Phase.Rejected ? "it has a different history" : "it does not respond";
         }
     }
 
-    private bool IsPlausible(long epoch) =>
+    private bool IsEpochPlausible(long epoch) =>
         Leader == context.Self || context.EpochLimit.TryAllow(epoch, history.HighestEpoch, context.Now);
 
     /// <summary>A replay may replace an imported history, but nothing that was committed in a cluster.</summary>
-    private bool MayKeepOnly(int count) => count == history.CommittedCount || (count == 0 && history.CurrentEpoch == 0);
+    private bool CanTruncateTo(int count) =>
+        count == history.CommittedCount || (count == 0 && history.CurrentEpoch == 0);
 
-    private bool MayAdopt(NewLeader proposal) =>
+    private bool CanAdoptHistory(NewLeader proposal) =>
         proposal.Epoch >= history.AcceptedEpoch && history.IsReplayValid(proposal.Epoch, proposal.CommittedCount);
 
     private void OnNewLeader(NewLeader proposal)
@@ -657,14 +676,14 @@ internal sealed class ZabFollower(NodeContext context, History history, Coordina
         history.AdoptReplay(proposal.Epoch);
         history.Commit(proposal.CommittedCount);
         _phase = Phase.Synchronized;
-        Send(new NewLeaderAcknowledge());
+        Send(new NewLeaderAck());
     }
 
     private void OnProposal(Transaction transaction)
     {
         history.Append(transaction);
         context.Print($"FOLLOWER: Acknowledging transaction {transaction.Command}");
-        Send(new TransactionAcknowledge(transaction));
+        Send(new TransactionAck(transaction));
     }
 
     /// <summary>

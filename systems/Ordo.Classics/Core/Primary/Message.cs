@@ -4,27 +4,27 @@ namespace Ordo.Classics.Core.Primary;
 internal abstract record Message;
 
 /// <summary>A client asks for the next ID.</summary>
-internal sealed record GetId : Message;
+internal sealed record GetIdRequest : Message;
 
 /// <summary>The response to a client that gets an ID.</summary>
-internal sealed record IdIssued(long Id) : Message;
+internal sealed record IdIssuedResponse(long Id) : Message;
 
 /// <summary>The response to a client that gets no ID.</summary>
-internal sealed record Unavailable(string Reason) : Message;
+internal sealed record UnavailableResponse(string Reason) : Message;
 
 /// <summary>A backup forwards a client request to the primary.</summary>
-internal sealed record InsertIntoQueue(long View, long Request) : Message;
+internal sealed record InsertIntoQueue(long View, long RequestId) : Message;
 
 /// <summary>The primary broadcasts a new value. Without requests, the message is a heartbeat.</summary>
 /// <param name="View">The primary's view.</param>
 /// <param name="Id">The new value, which is the ID of the last request.</param>
 /// <param name="Requester">The server at which the clients wait.</param>
-/// <param name="Requests">The requests that get the consecutive IDs up to <paramref name="Id"/>.</param>
+/// <param name="RequestIds">The requests that get the consecutive IDs up to <paramref name="Id"/>.</param>
 /// <param name="IsCommitted">Whether a quorum has stored the value, so that the clients may be answered.</param>
-internal sealed record UpdateId(long View, long Id, int Requester, IReadOnlyList<long> Requests, bool IsCommitted)
+internal sealed record UpdateId(long View, long Id, int Requester, IReadOnlyList<long> RequestIds, bool IsCommitted)
     : Message
 {
-    public long FirstId => Id - Requests.Count + 1;
+    public long FirstId => Id - RequestIds.Count + 1;
 }
 
 /// <summary>A backup has stored an update. With a newer view, the message rejects the update instead.</summary>
@@ -41,41 +41,47 @@ internal sealed record Promise(long View, long LastId) : Message;
 
 /// <summary>A server that has no primary asks for the status of another server.</summary>
 /// <param name="Incarnation">Identifies the asking process, so that it ignores responses to an earlier one.</param>
-internal sealed record Probe(long Incarnation) : Message;
+internal sealed record StatusRequest(long Incarnation) : Message;
 
-/// <summary>The response to a <see cref="Probe"/>.</summary>
-internal sealed record Status(long Incarnation, bool HasState, bool HasPrimary, long View, long LastId) : Message;
+/// <summary>The response to a <see cref="StatusRequest"/>.</summary>
+internal sealed record StatusResponse(long Incarnation, bool HasState, bool HasPrimary, long View, long LastId)
+    : Message;
 
 /// <summary>The host has found that the sender supports only the two published methods.</summary>
-internal sealed record ForeignServerFound : Message;
+internal sealed record LegacyServerDetected : Message;
 
 /// <summary>The published <c>insert_into_queue</c>, which has no view and no request ID.</summary>
-internal sealed record ForeignInsertIntoQueue : Message;
+internal sealed record LegacyInsertIntoQueue : Message;
 
 /// <summary>The published <c>update_id</c>, which has no view and no request ID.</summary>
-internal sealed record ForeignUpdateId(long Id, int Requester) : Message;
+internal sealed record LegacyUpdateId(long Id, int Requester) : Message;
 
 /// <summary>One uninterrupted run of the multicast algorithm.</summary>
 /// <param name="Number">Increases with every new epoch.</param>
-/// <param name="Base">The first message of the epoch gets the ID after this one.</param>
-internal readonly record struct Epoch(long Number, long Base)
+/// <param name="BaseId">The first message of the epoch gets the ID after this one.</param>
+internal readonly record struct Epoch(long Number, long BaseId)
 {
-    public bool IsAfter(Epoch other) => (Number, Base).CompareTo((other.Number, other.Base)) > 0;
+    public bool IsAfter(Epoch other) => (Number, BaseId).CompareTo((other.Number, other.BaseId)) > 0;
 }
 
 /// <summary>A message of the multicast protocol.</summary>
 internal abstract record EpochMessage(Epoch Epoch) : Message;
 
 /// <summary>The sender has joined an epoch. The receiver responds in kind, unless this is already a response.</summary>
-internal sealed record Join(Epoch Epoch, bool IsResponse) : EpochMessage(Epoch);
+internal sealed record JoinEpochMessage(Epoch Epoch, bool IsResponse) : EpochMessage(Epoch);
 
 /// <summary>A message that must arrive in order. Each sender numbers these from 0 in every epoch.</summary>
-internal abstract record FifoMessage(Epoch Epoch, long Sequence) : EpochMessage(Epoch);
+internal abstract record FifoMessage(Epoch Epoch, long SequenceNumber) : EpochMessage(Epoch);
 
 /// <summary>A client request, stamped with the sender's logical time.</summary>
-internal sealed record MulticastRequest(Epoch Epoch, long Sequence, long Time, long Request)
-    : FifoMessage(Epoch, Sequence);
+internal sealed record MulticastRequest(Epoch Epoch, long SequenceNumber, long LogicalTime, long RequestId)
+    : FifoMessage(Epoch, SequenceNumber);
 
-/// <summary>Acknowledges the request that <paramref name="Requester"/> multicast at <paramref name="Time"/>.</summary>
-internal sealed record MulticastRequestAck(Epoch Epoch, long Sequence, long Clock, long Time, int Requester)
-    : FifoMessage(Epoch, Sequence);
+/// <summary>Acknowledges the request that <paramref name="Requester"/> multicast at <paramref name="LogicalTime"/>.</summary>
+internal sealed record MulticastRequestAck(
+    Epoch Epoch,
+    long SequenceNumber,
+    long Clock,
+    long LogicalTime,
+    int Requester
+) : FifoMessage(Epoch, SequenceNumber);

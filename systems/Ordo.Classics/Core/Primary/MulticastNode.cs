@@ -21,47 +21,47 @@ namespace Ordo.Classics.Core.Primary;
 /// reservations. An ID is delivered only after all servers have reserved it, so no later epoch can repeat it.
 /// </para>
 /// </remarks>
-internal sealed class MulticastNode(NodeSettings settings, ServerState? stored) : INode<Message>
+internal sealed class MulticastNode(NodeSettings settings, ServerState? storedState) : INode<Message>
 {
     /// <summary>How many of its own requests a server multicasts before the first of them is delivered.</summary>
     private const int MaxInFlight = 64;
 
-    private const int MaxHeldBack = 16_384;
+    private const int MaxHoldBackQueueLength = 16_384;
 
-    private readonly WaitingClients _clients = new(settings);
+    private readonly PendingRequestTable _clients = new(settings);
 
     /// <summary>The other servers that have joined the epoch, each with the next sequence number it must use.</summary>
-    private readonly Dictionary<int, long> _joined = [];
+    private readonly Dictionary<int, long> _nextSequenceByPeer = [];
 
     private TotallyOrderedMulticast<long> _multicast = CreateMulticast(settings);
     private Epoch _epoch;
     private long _nextSequence;
-    private int _inFlight;
+    private int _inFlightCount;
     private Instant _lastProgressAt;
 
     /// <summary>The ID of the last delivered request.</summary>
-    private long _lastId = stored?.LastId ?? 0;
+    private long _lastId = storedState?.LastId ?? 0;
 
     /// <summary>How many servers were missing when this server last reported them in this epoch.</summary>
     private int _reportedMissingCount;
 
     private bool _isReady;
-    private bool _hasReportedForeignServer;
+    private bool _hasReportedLegacyServer;
 
-    public Instant NextTick { get; private set; }
+    public Instant NextTickAt { get; private set; }
 
-    private int Self => settings.Number;
+    private int Self => settings.ServerNumber;
 
     /// <summary>The highest ID that any server can have delivered, given what this one has acknowledged.</summary>
-    private long Reserved => _lastId + _multicast.HoldBackQueue.Count;
+    private long HighestReservedId => _lastId + _multicast.HoldBackQueue.Count;
 
-    private IEnumerable<int> MissingPeers => settings.Peers.Where(peer => !_joined.ContainsKey(peer));
+    private IEnumerable<int> MissingPeers => settings.Peers.Where(peer => !_nextSequenceByPeer.ContainsKey(peer));
 
     public void Start(Instant now, Effects<Message> effects)
     {
-        NextTick = now + NodeSettings.TickInterval;
-        StartEpochAfter(stored?.View ?? 0, effects);
-        Advance(now, effects);
+        NextTickAt = now + NodeSettings.TickInterval;
+        StartEpochAfter(storedState?.View ?? 0, effects);
+        DeliverAndMulticast(now, effects);
     }
 
     public void Receive(Address from, Message message, Instant now, Effects<Message> effects)
@@ -74,13 +74,13 @@ internal sealed class MulticastNode(NodeSettings settings, ServerState? stored) 
         {
             OnEpochMessage((int)from.Number, epochMessage, effects);
         }
-        else if (message is ForeignServerFound && !_hasReportedForeignServer)
+        else if (message is LegacyServerDetected && !_hasReportedLegacyServer)
         {
-            _hasReportedForeignServer = true;
+            _hasReportedLegacyServer = true;
             effects.Print($"Server {from.Number} does not support multicast. Replace it, or use --protocol primary");
         }
 
-        Advance(now, effects);
+        DeliverAndMulticast(now, effects);
     }
 
     public void OnDisconnected(Address peer, Instant now, Effects<Message> effects)
@@ -94,8 +94,8 @@ internal sealed class MulticastNode(NodeSettings settings, ServerState? stored) 
 
     public void Tick(Instant now, Effects<Message> effects)
     {
-        NextTick = now + NodeSettings.TickInterval;
-        _clients.Expire(now, "The multicast protocol needs all servers. Check that they are running.", effects);
+        NextTickAt = now + NodeSettings.TickInterval;
+        _clients.FailExpired(now, "The multicast protocol needs all servers. Check that they are running.", effects);
         if (_multicast.HoldBackQueue.Count == 0)
         {
             _lastProgressAt = now;
@@ -107,20 +107,20 @@ internal sealed class MulticastNode(NodeSettings settings, ServerState? stored) 
         }
         else
         {
-            InvitePeers(effects);
+            SendJoinToMissingPeers(effects);
             ReportMissingPeers(effects);
         }
     }
 
     private static TotallyOrderedMulticast<long> CreateMulticast(NodeSettings settings) =>
-        new(Enumerable.Range(1, settings.Servers), settings.Number);
+        new(Enumerable.Range(1, settings.ServerCount), settings.ServerNumber);
 
     private void OnEpochMessage(int sender, EpochMessage message, Effects<Message> effects)
     {
         if (_epoch.IsAfter(message.Epoch))
         {
             // A server that had joined this epoch and is now in an older one has lost its disk.
-            if (_joined.ContainsKey(sender))
+            if (_nextSequenceByPeer.ContainsKey(sender))
             {
                 StartEpochAfter(_epoch.Number, effects);
             }
@@ -130,7 +130,7 @@ internal sealed class MulticastNode(NodeSettings settings, ServerState? stored) 
 
         if (message.Epoch.IsAfter(_epoch))
         {
-            if (message.Epoch.Base < Reserved)
+            if (message.Epoch.BaseId < HighestReservedId)
             {
                 StartEpochAfter(message.Epoch.Number, effects);
                 return;
@@ -139,10 +139,10 @@ internal sealed class MulticastNode(NodeSettings settings, ServerState? stored) 
             JoinEpoch(message.Epoch, effects);
         }
 
-        _joined.TryAdd(sender, 0);
-        if (message is Join { IsResponse: false })
+        _nextSequenceByPeer.TryAdd(sender, 0);
+        if (message is JoinEpochMessage { IsResponse: false })
         {
-            effects.Send(Address.Node(sender), new Join(_epoch, IsResponse: true));
+            effects.Send(Address.ForNode(sender), new JoinEpochMessage(_epoch, IsResponse: true));
         }
         else if (message is FifoMessage fifoMessage)
         {
@@ -152,40 +152,46 @@ internal sealed class MulticastNode(NodeSettings settings, ServerState? stored) 
 
     private void OnFifoMessage(int sender, FifoMessage message, Effects<Message> effects)
     {
-        if (message.Sequence != _joined[sender] || _multicast.HoldBackQueue.Count >= MaxHeldBack)
+        if (
+            message.SequenceNumber != _nextSequenceByPeer[sender]
+            || _multicast.HoldBackQueue.Count >= MaxHoldBackQueueLength
+        )
         {
             StartEpochAfter(_epoch.Number, effects);
             return;
         }
 
-        _joined[sender]++;
+        _nextSequenceByPeer[sender]++;
         switch (message)
         {
             case MulticastRequest request:
-                var timestamp = new LamportTimestamp(request.Time, sender);
-                var clock = _multicast.ReceiveMessage(new MulticastMessage<long>(timestamp, request.Request)).Clock;
+                var timestamp = new LamportTimestamp(request.LogicalTime, sender);
+                var clock = _multicast.ReceiveMessage(new MulticastMessage<long>(timestamp, request.RequestId)).Clock;
                 Persist(effects);
-                SendToPeers(new MulticastRequestAck(_epoch, _nextSequence++, clock, request.Time, sender), effects);
+                SendToPeers(
+                    new MulticastRequestAck(_epoch, _nextSequence++, clock, request.LogicalTime, sender),
+                    effects
+                );
                 break;
             case MulticastRequestAck ack:
-                var acknowledged = new LamportTimestamp(ack.Time, ack.Requester);
+                var acknowledged = new LamportTimestamp(ack.LogicalTime, ack.Requester);
                 _multicast.ReceiveAck(new MulticastAck(sender, ack.Clock, acknowledged));
                 break;
         }
     }
 
-    private void Advance(Instant now, Effects<Message> effects)
+    private void DeliverAndMulticast(Instant now, Effects<Message> effects)
     {
         do
         {
-            Deliver(now, effects);
+            DeliverRequests(now, effects);
         } while (TryMulticastRequest(now, effects));
     }
 
     private bool TryMulticastRequest(Instant now, Effects<Message> effects)
     {
         // Requests wait until all servers have joined. Each attempt in an epoch that fails would skip an ID.
-        if (_joined.Count < settings.Peers.Count)
+        if (_nextSequenceByPeer.Count < settings.Peers.Count)
         {
             return false;
         }
@@ -196,12 +202,15 @@ internal sealed class MulticastNode(NodeSettings settings, ServerState? stored) 
             effects.Print($"Server {Self} is READY");
         }
 
-        if (_inFlight == MaxInFlight || _clients.All.FirstOrDefault(each => each.SentAt is null) is not { } request)
+        if (
+            _inFlightCount == MaxInFlight
+            || _clients.All.FirstOrDefault(candidate => candidate.SentAt is null) is not { } request
+        )
         {
             return false;
         }
 
-        _inFlight++;
+        _inFlightCount++;
         request.SentAt = now;
         var time = _multicast.Multicast(request.Id).Timestamp.Time;
         Persist(effects);
@@ -209,7 +218,7 @@ internal sealed class MulticastNode(NodeSettings settings, ServerState? stored) 
         return true;
     }
 
-    private void Deliver(Instant now, Effects<Message> effects)
+    private void DeliverRequests(Instant now, Effects<Message> effects)
     {
         while (_multicast.TryDeliver(out var message))
         {
@@ -219,22 +228,22 @@ internal sealed class MulticastNode(NodeSettings settings, ServerState? stored) 
             _lastId++;
             if (message.Timestamp.Sender == Self)
             {
-                _inFlight--;
-                _clients.Respond(message.Payload, new IdIssued(_lastId), effects);
+                _inFlightCount--;
+                _clients.Respond(message.Payload, new IdIssuedResponse(_lastId), effects);
             }
         }
     }
 
     private void StartEpochAfter(long number, Effects<Message> effects) =>
-        JoinEpoch(new Epoch(number + 1, Reserved), effects);
+        JoinEpoch(new Epoch(number + 1, HighestReservedId), effects);
 
     private void JoinEpoch(Epoch epoch, Effects<Message> effects)
     {
         _epoch = epoch;
         _multicast = CreateMulticast(settings);
-        _joined.Clear();
+        _nextSequenceByPeer.Clear();
         _nextSequence = 0;
-        _inFlight = 0;
+        _inFlightCount = 0;
         _reportedMissingCount = 0;
         foreach (var request in _clients.All)
         {
@@ -244,19 +253,19 @@ internal sealed class MulticastNode(NodeSettings settings, ServerState? stored) 
         SkipToEpochBase(effects);
 
         // An empty directory stays empty until there is an ID to store, so that it is not mistaken for a valid copy.
-        if (stored is not null || Reserved > 0)
+        if (storedState is not null || HighestReservedId > 0)
         {
             Persist(effects);
         }
 
-        InvitePeers(effects);
+        SendJoinToMissingPeers(effects);
     }
 
-    private void InvitePeers(Effects<Message> effects)
+    private void SendJoinToMissingPeers(Effects<Message> effects)
     {
         foreach (var peer in MissingPeers)
         {
-            effects.Send(Address.Node(peer), new Join(_epoch, IsResponse: false));
+            effects.Send(Address.ForNode(peer), new JoinEpochMessage(_epoch, IsResponse: false));
         }
     }
 
@@ -270,34 +279,36 @@ internal sealed class MulticastNode(NodeSettings settings, ServerState? stored) 
         }
 
         _reportedMissingCount = missing.Count;
-        var servers = missing is [var only] ? $"server {only}" : $"servers {string.Join(", ", missing)}";
+        var servers = missing is [var missingServer]
+            ? $"server {missingServer}"
+            : $"servers {string.Join(", ", missing)}";
         effects.Print($"Server {Self} is waiting for {servers}, because multicast needs all servers");
     }
 
     /// <summary>Passes over the IDs of earlier epochs. Another server may or may not have delivered them.</summary>
     private void SkipToEpochBase(Effects<Message> effects)
     {
-        if (_epoch.Base <= _lastId)
+        if (_epoch.BaseId <= _lastId)
         {
             return;
         }
 
         var first = _lastId + 1;
-        var ids = first == _epoch.Base ? $"ID {first}" : $"IDs {first} to {_epoch.Base}";
+        var ids = first == _epoch.BaseId ? $"ID {first}" : $"IDs {first} to {_epoch.BaseId}";
         effects.Print($"Server {Self} skipped {ids}, which an interrupted epoch may have issued on another server");
-        _lastId = _epoch.Base;
+        _lastId = _epoch.BaseId;
     }
 
     private void Persist(Effects<Message> effects) =>
         effects.PersistSnapshot(
-            new ServerState(Protocol.Multicast, settings.Servers, _epoch.Number, Reserved).Encode()
+            new ServerState(OrderingProtocol.Multicast, settings.ServerCount, _epoch.Number, HighestReservedId).Encode()
         );
 
     private void SendToPeers(Message message, Effects<Message> effects)
     {
         foreach (var peer in settings.Peers)
         {
-            effects.Send(Address.Node(peer), message);
+            effects.Send(Address.ForNode(peer), message);
         }
     }
 }

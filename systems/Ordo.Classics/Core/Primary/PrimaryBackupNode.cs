@@ -24,33 +24,33 @@ namespace Ordo.Classics.Core.Primary;
 /// number that only grows. The price is that an ID is skipped if its broadcast is interrupted.
 /// </para>
 /// </remarks>
-internal sealed partial class PrimaryBackupNode(NodeSettings settings, ServerState? stored) : INode<Message>
+internal sealed partial class PrimaryBackupNode(NodeSettings settings, ServerState? storedState) : INode<Message>
 {
-    private readonly WaitingClients _clients = new(settings);
+    private readonly PendingRequestTable _clients = new(settings);
 
     /// <summary>The servers that failed to respond. A broadcast does not wait for them.</summary>
-    private readonly HashSet<int> _down = [];
+    private readonly HashSet<int> _downServers = [];
 
     /// <summary>The responses to the probes of a server that is recovering or searching.</summary>
-    private readonly Dictionary<int, Status> _statuses = [];
+    private readonly Dictionary<int, StatusResponse> _statuses = [];
 
     /// <summary>The servers that have promised the view of this candidate.</summary>
     private readonly HashSet<int> _promises = [];
 
     /// <summary>The backups that have responded to this primary since they were last down.</summary>
-    private readonly HashSet<int> _connected = [];
+    private readonly HashSet<int> _connectedBackups = [];
 
     private readonly RequestQueue _queue = new();
-    private Broadcast? _broadcast;
+    private PendingBroadcast? _broadcast;
 
-    private long _view = stored?.View ?? 0;
-    private long _lastId = stored?.LastId ?? 0;
-    private bool _hasState = stored is not null;
+    private long _view = storedState?.View ?? 0;
+    private long _lastId = storedState?.LastId ?? 0;
+    private bool _hasState = storedState is not null;
 
     private Role _role;
 
     /// <summary>When this server entered its role. For a backup, it is when the primary was last seen.</summary>
-    private Instant _since;
+    private Instant _timeoutStartedAt;
 
     private bool _isReady;
     private bool _hasReportedWaiting;
@@ -68,20 +68,20 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, ServerSta
         Candidate,
         Primary,
         Backup,
-        BackupOfForeignPrimary,
+        BackupOfLegacyPrimary,
     }
 
-    public Instant NextTick { get; private set; }
+    public Instant NextTickAt { get; private set; }
 
-    private int Self => settings.Number;
+    private int Self => settings.ServerNumber;
 
     /// <summary>Views 1, 2, 3, ... belong to servers 1, 2, 3, ... in rotation.</summary>
-    private int OwnerOf(long view) => (int)((view - 1) % settings.Servers) + 1;
+    private int GetViewOwner(long view) => (int)((view - 1) % settings.ServerCount) + 1;
 
     public void Start(Instant now, Effects<Message> effects)
     {
-        NextTick = now + NodeSettings.TickInterval;
-        LookForPrimary(now, effects);
+        NextTickAt = now + NodeSettings.TickInterval;
+        StartPrimarySearch(now, effects);
     }
 
     public void Receive(Address from, Message message, Instant now, Effects<Message> effects)
@@ -90,25 +90,25 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, ServerSta
         {
             if (_clients.Add(from, now, effects) is { } request)
             {
-                Forward(request, now, effects);
+                ForwardRequest(request, now, effects);
             }
 
             return;
         }
 
         var sender = (int)from.Number;
-        if (HandleForeignServer(sender, message, now, effects))
+        if (TryHandleLegacyMessage(sender, message, now, effects))
         {
             return;
         }
 
         switch (message)
         {
-            case Probe probe:
-                OnProbe(sender, probe, effects);
+            case StatusRequest probe:
+                OnStatusRequest(sender, probe, effects);
                 break;
-            case Status status when status.Incarnation == settings.Incarnation:
-                OnStatus(sender, status, now, effects);
+            case StatusResponse status when status.Incarnation == settings.Incarnation:
+                OnStatusResponse(sender, status, now, effects);
                 break;
             case var _ when !_hasState:
                 // This server may have lost promises and values, so it must not be counted in any quorum.
@@ -118,15 +118,15 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, ServerSta
                 // servers of a new cluster that are still empty would wait forever for copies of their data.
                 break;
             case InsertIntoQueue insert when insert.View == _view:
-                Enqueue(sender, insert.Request, now, effects);
+                Enqueue(sender, insert.RequestId, now, effects);
                 break;
-            case UpdateId update when sender == OwnerOf(update.View):
+            case UpdateId update when sender == GetViewOwner(update.View):
                 OnUpdateId(sender, update, now, effects);
                 break;
             case UpdateAck ack:
                 OnUpdateAck(sender, ack, now, effects);
                 break;
-            case Prepare prepare when sender == OwnerOf(prepare.View):
+            case Prepare prepare when sender == GetViewOwner(prepare.View):
                 OnPrepare(sender, prepare, now, effects);
                 break;
             case Promise promise:
@@ -139,9 +139,9 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, ServerSta
     {
         var server = (int)peer.Number;
         MarkDown(server, effects);
-        if (_role == Role.Backup && server == OwnerOf(_view))
+        if (_role == Role.Backup && server == GetViewOwner(_view))
         {
-            LookForPrimary(now, effects);
+            StartPrimarySearch(now, effects);
         }
         else if (_role == Role.Primary)
         {
@@ -151,39 +151,39 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, ServerSta
 
     public void Tick(Instant now, Effects<Message> effects)
     {
-        NextTick = now + NodeSettings.TickInterval;
-        _clients.Expire(now, "Check that the primary and a quorum of the servers are running.", effects);
-        var hasTimedOut = now - _since >= settings.FailureTimeout;
+        NextTickAt = now + NodeSettings.TickInterval;
+        _clients.FailExpired(now, "Check that the primary and a quorum of the servers are running.", effects);
+        var hasTimedOut = now - _timeoutStartedAt >= settings.FailureTimeout;
         switch (_role)
         {
             case Role.Recovering or Role.Searching:
-                SendToPeers(new Probe(settings.Incarnation), effects);
+                SendToPeers(new StatusRequest(settings.Incarnation), effects);
                 EvaluateStatuses(now, effects);
                 break;
             case Role.Candidate when hasTimedOut:
-                LookForPrimary(now, effects);
+                StartPrimarySearch(now, effects);
                 break;
             case Role.Candidate:
                 SendToPeers(new Prepare(_view), effects);
                 break;
             case Role.Primary:
-                SkipSilentBackups(now, effects);
+                SkipUnresponsiveBackups(now, effects);
                 SendHeartbeats(effects);
                 break;
             case Role.Backup when hasTimedOut:
-                MarkDown(OwnerOf(_view), effects);
-                LookForPrimary(now, effects);
+                MarkDown(GetViewOwner(_view), effects);
+                StartPrimarySearch(now, effects);
                 break;
             case Role.Backup:
                 // Either the request or its update was lost. A second ID for the same request is harmless.
-                ForwardAll(request => now - request.SentAt >= settings.FailureTimeout, now, effects);
+                ForwardRequests(request => now - request.SentAt >= settings.FailureTimeout, now, effects);
                 break;
         }
     }
 
     // The broadcast, step 1: the server that a client has called forwards the request to the primary.
 
-    private void Forward(WaitingClients.Request request, Instant now, Effects<Message> effects)
+    private void ForwardRequest(PendingRequestTable.PendingRequest request, Instant now, Effects<Message> effects)
     {
         switch (_role)
         {
@@ -192,32 +192,36 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, ServerSta
                 break;
             case Role.Backup:
                 request.SentAt = now;
-                effects.Send(Address.Node(OwnerOf(_view)), new InsertIntoQueue(_view, request.Id));
+                effects.Send(Address.ForNode(GetViewOwner(_view)), new InsertIntoQueue(_view, request.Id));
                 break;
-            case Role.BackupOfForeignPrimary:
+            case Role.BackupOfLegacyPrimary:
                 request.SentAt = now;
-                effects.Send(Address.Node(FirstServer), new ForeignInsertIntoQueue());
+                effects.Send(Address.ForNode(InitialPrimary), new LegacyInsertIntoQueue());
                 break;
         }
     }
 
-    private void ForwardAll(Func<WaitingClients.Request, bool> isDue, Instant now, Effects<Message> effects)
+    private void ForwardRequests(
+        Func<PendingRequestTable.PendingRequest, bool> isDue,
+        Instant now,
+        Effects<Message> effects
+    )
     {
         foreach (var request in _clients.All.Where(isDue).ToList())
         {
-            Forward(request, now, effects);
+            ForwardRequest(request, now, effects);
         }
     }
 
     // The broadcast, step 2: the primary queues the requests and runs one broadcast at a time.
 
-    private void Enqueue(int requester, long request, Instant now, Effects<Message> effects)
+    private void Enqueue(int requester, long requestId, Instant now, Effects<Message> effects)
     {
         // A candidate queues too, because its backups forward their requests as soon as they have promised.
         var acceptsRequests = _role is Role.Primary or Role.Candidate;
         var isInBroadcast =
-            _broadcast?.Update is { } update && update.Requester == requester && update.Requests.Contains(request);
-        if (acceptsRequests && !isInBroadcast && _queue.TryEnqueue(requester, request))
+            _broadcast?.Update is { } update && update.Requester == requester && update.RequestIds.Contains(requestId);
+        if (acceptsRequests && !isInBroadcast && _queue.TryEnqueue(requester, requestId))
         {
             effects.Print($"Primary server received an message from server {requester}");
             RunBroadcasts(now, effects);
@@ -239,20 +243,20 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, ServerSta
                 return;
             }
 
-            var (requester, requests) = _queue.DequeueBatch();
-            StartBroadcast(requester, requests, now, effects);
+            var (requester, requestIds) = _queue.DequeueBatch();
+            StartBroadcast(requester, requestIds, now, effects);
         }
     }
 
-    private void StartBroadcast(int requester, IReadOnlyList<long> requests, Instant now, Effects<Message> effects)
+    private void StartBroadcast(int requester, IReadOnlyList<long> requestIds, Instant now, Effects<Message> effects)
     {
-        var update = new UpdateId(_view, _lastId + requests.Count, requester, requests, IsCommitted: false);
+        var update = new UpdateId(_view, _lastId + requestIds.Count, requester, requestIds, IsCommitted: false);
         Apply(update, effects);
-        _broadcast = new Broadcast(update, now) { StoredBy = { Self } };
-        foreach (var backup in settings.Peers.Where(backup => backup != requester && !_down.Contains(backup)))
+        _broadcast = new PendingBroadcast(update, now) { StoredBy = { Self } };
+        foreach (var backup in settings.Peers.Where(backup => backup != requester && !_downServers.Contains(backup)))
         {
-            _broadcast.Awaited.Add(backup);
-            effects.Send(Address.Node(backup), update);
+            _broadcast.AwaitedBackups.Add(backup);
+            effects.Send(Address.ForNode(backup), update);
         }
     }
 
@@ -262,20 +266,20 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, ServerSta
     {
         if (update.View < _view)
         {
-            effects.Send(Address.Node(primary), new UpdateAck(_view, Id: 0, _lastId));
+            effects.Send(Address.ForNode(primary), new UpdateAck(_view, Id: 0, _lastId));
             return;
         }
 
-        Follow(update.View, now, effects);
+        FollowPrimary(update.View, now, effects);
         Apply(update, effects);
         ReportReady(effects);
         if (update.IsCommitted)
         {
-            AnswerClients(update, effects);
+            RespondToClients(update, effects);
         }
         else
         {
-            effects.Send(Address.Node(primary), new UpdateAck(_view, update.Id, _lastId));
+            effects.Send(Address.ForNode(primary), new UpdateAck(_view, update.Id, _lastId));
         }
     }
 
@@ -288,11 +292,11 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, ServerSta
         }
     }
 
-    private void AnswerClients(UpdateId update, Effects<Message> effects)
+    private void RespondToClients(UpdateId update, Effects<Message> effects)
     {
-        foreach (var (index, request) in update.Requests.Index())
+        foreach (var (index, requestId) in update.RequestIds.Index())
         {
-            _clients.Respond(request, new IdIssued(update.FirstId + index), effects);
+            _clients.Respond(requestId, new IdIssuedResponse(update.FirstId + index), effects);
         }
     }
 
@@ -303,7 +307,7 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, ServerSta
         if (ack.View > _view)
         {
             JoinView(ack.View, effects);
-            LookForPrimary(now, effects);
+            StartPrimarySearch(now, effects);
             return;
         }
 
@@ -320,32 +324,32 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, ServerSta
         if (_broadcast is not null && ack.Id == _broadcast.Update.Id)
         {
             _broadcast.StoredBy.Add(backup);
-            _broadcast.Awaited.Remove(backup);
+            _broadcast.AwaitedBackups.Remove(backup);
             RunBroadcasts(now, effects);
         }
     }
 
-    private bool TryCommit(Broadcast broadcast, Effects<Message> effects)
+    private bool TryCommit(PendingBroadcast broadcast, Effects<Message> effects)
     {
-        if (broadcast.Awaited.Count > 0)
+        if (broadcast.AwaitedBackups.Count > 0)
         {
             return false;
         }
 
         var update = broadcast.Update;
-        if (_foreign.Contains(update.Requester))
+        if (_legacyServers.Contains(update.Requester))
         {
             broadcast.StoredBy.Add(update.Requester); // It answers its client as soon as it gets the update.
         }
 
-        if (broadcast.StoredBy.Count < settings.Quorum)
+        if (broadcast.StoredBy.Count < settings.QuorumSize)
         {
             // The requesting server is needed for the quorum. It gets the update now, but must not answer yet. If it
             // counted itself, it could rely on a copy that the primary has lost with its disk in the meantime.
             if (update.Requester != Self && !broadcast.IncludesRequester)
             {
                 broadcast.IncludesRequester = true;
-                effects.Send(Address.Node(update.Requester), update);
+                effects.Send(Address.ForNode(update.Requester), update);
             }
 
             return false;
@@ -354,21 +358,21 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, ServerSta
         ReportReady(effects);
         if (update.Requester == Self)
         {
-            AnswerClients(update, effects);
+            RespondToClients(update, effects);
         }
         else
         {
-            effects.Send(Address.Node(update.Requester), update with { IsCommitted = true });
+            effects.Send(Address.ForNode(update.Requester), update with { IsCommitted = true });
         }
 
         return true;
     }
 
-    private void SkipSilentBackups(Instant now, Effects<Message> effects)
+    private void SkipUnresponsiveBackups(Instant now, Effects<Message> effects)
     {
         if (_broadcast is not null && now - _broadcast.StartedAt >= settings.FailureTimeout)
         {
-            foreach (var backup in _broadcast.Awaited.ToList())
+            foreach (var backup in _broadcast.AwaitedBackups.ToList())
             {
                 MarkDown(backup, effects);
             }
@@ -382,34 +386,37 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, ServerSta
     {
         foreach (var backup in settings.Peers)
         {
-            var heartbeat = new UpdateId(_view, _lastId, Self, Requests: [], IsCommitted: false);
+            var heartbeat = new UpdateId(_view, _lastId, Self, RequestIds: [], IsCommitted: false);
             if (_broadcast is { Update: var update })
             {
                 var mustWait = backup == update.Requester && !_broadcast.IncludesRequester;
                 heartbeat = mustWait ? heartbeat with { Id = update.FirstId - 1 } : update;
             }
 
-            effects.Send(Address.Node(backup), heartbeat);
+            effects.Send(Address.ForNode(backup), heartbeat);
         }
     }
 
     // Failover, step 1: a server without a primary probes the others. It starts a view only if a quorum has no
     // primary either. A server that restarts or is cut off therefore does not depose a working primary.
 
-    private void LookForPrimary(Instant now, Effects<Message> effects)
+    private void StartPrimarySearch(Instant now, Effects<Message> effects)
     {
         EnterRole(_view == 0 ? Role.Recovering : Role.Searching, now);
-        SendToPeers(new Probe(settings.Incarnation), effects);
+        SendToPeers(new StatusRequest(settings.Incarnation), effects);
         EvaluateStatuses(now, effects);
     }
 
-    private void OnProbe(int sender, Probe probe, Effects<Message> effects)
+    private void OnStatusRequest(int sender, StatusRequest probe, Effects<Message> effects)
     {
         var hasPrimary = _role is not (Role.Recovering or Role.Searching);
-        effects.Send(Address.Node(sender), new Status(probe.Incarnation, _hasState, hasPrimary, _view, _lastId));
+        effects.Send(
+            Address.ForNode(sender),
+            new StatusResponse(probe.Incarnation, _hasState, hasPrimary, _view, _lastId)
+        );
     }
 
-    private void OnStatus(int sender, Status status, Instant now, Effects<Message> effects)
+    private void OnStatusResponse(int sender, StatusResponse status, Instant now, Effects<Message> effects)
     {
         if (_role is not (Role.Recovering or Role.Searching))
         {
@@ -419,7 +426,7 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, ServerSta
         _statuses[sender] = status;
         if (status.HasState)
         {
-            _down.Remove(sender);
+            _downServers.Remove(sender);
         }
         else
         {
@@ -436,27 +443,27 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, ServerSta
             Recover(now, effects);
         }
 
-        var withoutPrimary = 1 + _statuses.Values.Count(status => status is { HasState: true, HasPrimary: false });
-        if (_role == Role.Searching && withoutPrimary >= settings.Quorum && IsNextInLine(now))
+        var countWithoutPrimary = 1 + _statuses.Values.Count(status => status is { HasState: true, HasPrimary: false });
+        if (_role == Role.Searching && countWithoutPrimary >= settings.QuorumSize && ShouldTakeOver(now))
         {
             StartView(now, effects);
         }
     }
 
     /// <summary>The lowest-numbered live server takes over. Safety does not depend on this preference.</summary>
-    private bool IsNextInLine(Instant now)
+    private bool ShouldTakeOver(Instant now)
     {
-        if (Self == FirstServer || _foreign.Count > 0)
+        if (Self == InitialPrimary || _legacyServers.Count > 0)
         {
-            return Self == FirstServer;
+            return Self == InitialPrimary;
         }
 
         // While the cluster starts, a server that refuses connections is probably just slower.
-        var lowerServersAreDown = _isReady && Enumerable.Range(1, Self - 1).All(_down.Contains);
+        var lowerServersAreDown = _isReady && Enumerable.Range(1, Self - 1).All(_downServers.Contains);
 
         // A live server may be unable to reach a quorum. The others then take their turns, one after another.
-        var turn = settings.FailureTimeout + ((Self - 2) * NodeSettings.TickInterval);
-        return lowerServersAreDown || now - _since >= turn;
+        var takeoverDelay = settings.FailureTimeout + ((Self - 2) * NodeSettings.TickInterval);
+        return lowerServersAreDown || now - _timeoutStartedAt >= takeoverDelay;
     }
 
     // Failover, step 2: the candidate collects promises and values from a quorum.
@@ -464,7 +471,7 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, ServerSta
     private void StartView(Instant now, Effects<Message> effects)
     {
         var view = _statuses.Values.Select(status => status.View).Append(_view).Max() + 1;
-        while (OwnerOf(view) != Self)
+        while (GetViewOwner(view) != Self)
         {
             view++;
         }
@@ -480,8 +487,8 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, ServerSta
     {
         if (prepare.View >= _view)
         {
-            Follow(prepare.View, now, effects);
-            effects.Send(Address.Node(candidate), new Promise(_view, _lastId));
+            FollowPrimary(prepare.View, now, effects);
+            effects.Send(Address.ForNode(candidate), new Promise(_view, _lastId));
         }
     }
 
@@ -492,10 +499,10 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, ServerSta
             return;
         }
 
-        _down.Remove(sender);
+        _downServers.Remove(sender);
         _promises.Add(sender);
         RaiseLastId(promise.LastId, effects);
-        if (_promises.Count < settings.Quorum)
+        if (_promises.Count < settings.QuorumSize)
         {
             return;
         }
@@ -504,21 +511,21 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, ServerSta
         effects.Print($"Server {Self} is the primary server");
 
         // The first broadcast issues no ID. It brings all servers to the value from which this view continues.
-        StartBroadcast(Self, requests: [], now, effects);
+        StartBroadcast(Self, requestIds: [], now, effects);
         RunBroadcasts(now, effects);
-        ForwardAll(_ => true, now, effects);
+        ForwardRequests(_ => true, now, effects);
     }
 
-    private void Follow(long view, Instant now, Effects<Message> effects)
+    private void FollowPrimary(long view, Instant now, Effects<Message> effects)
     {
         var isNewPrimary = _role != Role.Backup || view > _view;
         JoinView(view, effects);
-        _down.Remove(OwnerOf(view));
-        _since = now;
+        _downServers.Remove(GetViewOwner(view));
+        _timeoutStartedAt = now;
         if (isNewPrimary)
         {
             EnterRole(Role.Backup, now);
-            ForwardAll(_ => true, now, effects);
+            ForwardRequests(_ => true, now, effects);
         }
     }
 
@@ -537,13 +544,13 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, ServerSta
         {
             // This server has lost nothing. It has only missed the start of the first view.
             _role = Role.Searching;
-            _since = now;
+            _timeoutStartedAt = now;
             return;
         }
 
         var isNewCluster = statuses.All(status => status.View == 0);
-        var survivors = _statuses.Count(peer => peer.Value.HasState && CanRestoreFrom(peer.Key));
-        var hasEnoughCopies = isNewCluster || survivors >= NodeSettings.OverlapOf(settings.Servers);
+        var survivorCount = _statuses.Count(peer => peer.Value.HasState && CanRestoreFrom(peer.Key));
+        var hasEnoughCopies = isNewCluster || survivorCount >= NodeSettings.GetMinOverlapSize(settings.ServerCount);
         if (statuses.Count < settings.Peers.Count || !(_hasState || hasEnoughCopies))
         {
             ReportWaiting(now, effects);
@@ -556,7 +563,7 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, ServerSta
             Persist(effects);
             JoinView(statuses.Select(status => status.View).DefaultIfEmpty().Max(), effects);
             RaiseLastId(statuses.Select(status => status.LastId).DefaultIfEmpty().Max(), effects);
-            SendToPeers(new Probe(settings.Incarnation), effects);
+            SendToPeers(new StatusRequest(settings.Incarnation), effects);
         }
 
         // The first view starts only when every server has state. Otherwise the slower servers of a new cluster would
@@ -564,18 +571,18 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, ServerSta
         if (_view > 0 || statuses.All(status => status.HasState))
         {
             _role = Role.Searching;
-            _since = now;
+            _timeoutStartedAt = now;
         }
     }
 
     private void ReportWaiting(Instant now, Effects<Message> effects)
     {
-        if (!_hasReportedWaiting && !_hasState && now - _since >= 5 * settings.FailureTimeout)
+        if (!_hasReportedWaiting && !_hasState && now - _timeoutStartedAt >= 5 * settings.FailureTimeout)
         {
             _hasReportedWaiting = true;
             effects.Print(
                 $"Server {Self} has no data. It waits until all other servers respond, and until either all are new "
-                    + $"or {NodeSettings.OverlapOf(settings.Servers)} of them have their data"
+                    + $"or {NodeSettings.GetMinOverlapSize(settings.ServerCount)} of them have their data"
             );
         }
     }
@@ -583,10 +590,10 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, ServerSta
     private void EnterRole(Role role, Instant now)
     {
         _role = role;
-        _since = now;
+        _timeoutStartedAt = now;
         _statuses.Clear();
         _promises.Clear();
-        _connected.Clear();
+        _connectedBackups.Clear();
         _queue.Clear();
         _broadcast = null;
         _hasReportedAllConnected = false;
@@ -612,17 +619,19 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, ServerSta
     }
 
     private void Persist(Effects<Message> effects) =>
-        effects.PersistSnapshot(new ServerState(Protocol.Primary, settings.Servers, _view, _lastId).Encode());
+        effects.PersistSnapshot(
+            new ServerState(OrderingProtocol.Primary, settings.ServerCount, _view, _lastId).Encode()
+        );
 
     private void MarkConnected(int backup, Effects<Message> effects)
     {
-        _down.Remove(backup);
-        if (_connected.Add(backup))
+        _downServers.Remove(backup);
+        if (_connectedBackups.Add(backup))
         {
             effects.Print($"Primary Server created an connection to server {backup}");
         }
 
-        if (_connected.Count == settings.Peers.Count && !_hasReportedAllConnected)
+        if (_connectedBackups.Count == settings.Peers.Count && !_hasReportedAllConnected)
         {
             _hasReportedAllConnected = true;
             effects.Print("Primary server got details of all other servers");
@@ -631,9 +640,9 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, ServerSta
 
     private void MarkDown(int server, Effects<Message> effects)
     {
-        _down.Add(server);
-        _broadcast?.Awaited.Remove(server);
-        if (_connected.Remove(server))
+        _downServers.Add(server);
+        _broadcast?.AwaitedBackups.Remove(server);
+        if (_connectedBackups.Remove(server))
         {
             effects.Print($"Primary server lost its connection to server {server}");
         }
@@ -652,17 +661,17 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, ServerSta
     {
         foreach (var peer in settings.Peers)
         {
-            effects.Send(Address.Node(peer), message);
+            effects.Send(Address.ForNode(peer), message);
         }
     }
 
     /// <summary>The update that the primary is broadcasting. There is at most one at a time.</summary>
-    private sealed record Broadcast(UpdateId Update, Instant StartedAt)
+    private sealed record PendingBroadcast(UpdateId Update, Instant StartedAt)
     {
         public HashSet<int> StoredBy { get; } = [];
 
         /// <summary>The live backups that must acknowledge before the requesting server is updated.</summary>
-        public HashSet<int> Awaited { get; } = [];
+        public HashSet<int> AwaitedBackups { get; } = [];
 
         /// <summary>Whether the requesting server has been asked to store the update before it is committed.</summary>
         public bool IncludesRequester { get; set; }

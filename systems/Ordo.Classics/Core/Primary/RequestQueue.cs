@@ -3,34 +3,34 @@ namespace Ordo.Classics.Core.Primary;
 /// <summary>The primary's queue. It yields one batch of requests from each server in rotation.</summary>
 internal sealed class RequestQueue
 {
-    public const int MaxBatch = 128;
+    public const int MaxBatchSize = 128;
 
     private readonly Dictionary<int, SortedSet<long>> _requests = [];
-    private readonly Queue<int> _rotation = [];
+    private readonly Queue<int> _roundRobinOrder = [];
 
-    public bool IsEmpty => _rotation.Count == 0;
+    public bool IsEmpty => _roundRobinOrder.Count == 0;
 
     /// <summary>Adds a request. It returns false if the request is already queued or the server has too many.</summary>
-    public bool TryEnqueue(int server, long request)
+    public bool TryEnqueue(int server, long requestId)
     {
         if (!_requests.TryGetValue(server, out var requests))
         {
             requests = _requests[server] = [];
-            _rotation.Enqueue(server);
+            _roundRobinOrder.Enqueue(server);
         }
 
-        return requests.Count < WaitingClients.MaxRequests && requests.Add(request);
+        return requests.Count < PendingRequestTable.MaxRequests && requests.Add(requestId);
     }
 
     public (int Server, IReadOnlyList<long> Requests) DequeueBatch()
     {
-        var server = _rotation.Dequeue();
+        var server = _roundRobinOrder.Dequeue();
         var requests = _requests[server];
-        var batch = requests.Take(MaxBatch).ToList();
+        var batch = requests.Take(MaxBatchSize).ToList();
         requests.ExceptWith(batch);
         if (requests.Count > 0)
         {
-            _rotation.Enqueue(server);
+            _roundRobinOrder.Enqueue(server);
         }
         else
         {
@@ -43,6 +43,6 @@ internal sealed class RequestQueue
     public void Clear()
     {
         _requests.Clear();
-        _rotation.Clear();
+        _roundRobinOrder.Clear();
     }
 }

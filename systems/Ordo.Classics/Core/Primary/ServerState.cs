@@ -3,7 +3,7 @@ using Ordo.Primitives;
 namespace Ordo.Classics.Core.Primary;
 
 /// <summary>How the servers agree on the order of requests.</summary>
-internal enum Protocol
+internal enum OrderingProtocol
 {
     Primary,
     Multicast,
@@ -11,12 +11,12 @@ internal enum Protocol
 
 /// <summary>Everything that a server stores. It is one record, which replaces the previous one.</summary>
 /// <param name="Protocol">The protocol that the server runs.</param>
-/// <param name="Servers">The number of configured servers, which determines what a quorum is.</param>
+/// <param name="ServerCount">The number of configured servers, which determines what a quorum is.</param>
 /// <param name="View">The highest view that the server has joined. Under multicast, it is the epoch's number.</param>
 /// <param name="LastId">The highest ID that the server has stored. It never decreases.</param>
-internal sealed record ServerState(Protocol Protocol, int Servers, long View, long LastId)
+internal sealed record ServerState(OrderingProtocol Protocol, int ServerCount, long View, long LastId)
 {
-    private const string Format = "ordo classic primary 1";
+    private const string FormatId = "ordo classic primary 1";
 
     /// <summary>Whether the server has neither joined a view nor seen an ID.</summary>
     public bool IsNew => View == 0 && LastId == 0;
@@ -31,22 +31,27 @@ internal sealed record ServerState(Protocol Protocol, int Servers, long View, lo
         }
 
         var reader = new ByteReader(records[^1]);
-        var format = reader.Text();
-        var protocol = (Protocol)reader.Count((int)Protocol.Multicast);
-        var state = new ServerState(protocol, reader.Count(int.MaxValue), reader.Signed(), reader.Signed());
-        return format == Format && reader.IsComplete
+        var format = reader.ReadString();
+        var protocol = (OrderingProtocol)reader.ReadBoundedInt32((int)OrderingProtocol.Multicast);
+        var state = new ServerState(
+            protocol,
+            reader.ReadBoundedInt32(int.MaxValue),
+            reader.ReadVarInt64(),
+            reader.ReadVarInt64()
+        );
+        return format == FormatId && reader.IsFullyConsumed
             ? state
-            : throw new FormatException($"The records do not have the format {Format}.");
+            : throw new FormatException($"The records do not have the format {FormatId}.");
     }
 
     public byte[] Encode()
     {
         var writer = new ByteWriter(capacity: 64);
-        writer.Text(Format);
-        writer.Var((ulong)Protocol);
-        writer.Var((ulong)Servers);
-        writer.Signed(View);
-        writer.Signed(LastId);
+        writer.WriteString(FormatId);
+        writer.WriteVarUInt64((ulong)Protocol);
+        writer.WriteVarUInt64((ulong)ServerCount);
+        writer.WriteVarInt64(View);
+        writer.WriteVarInt64(LastId);
         return writer.ToArray();
     }
 }

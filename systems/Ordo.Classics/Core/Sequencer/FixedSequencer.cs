@@ -29,10 +29,10 @@ internal sealed class SequencerNode : INode<SequencerMessage>
     private readonly Dictionary<int, long> _formerServers;
 
     /// <summary>The clients that await a response, ordered by ID. The host limits their number.</summary>
-    private readonly Queue<(Address Client, long Id)> _waiting = [];
+    private readonly Queue<(Address Client, long Id)> _pendingRequests = [];
 
-    private long _lastIssued;
-    private long _lastAnswered;
+    private long _lastIssuedId;
+    private long _lastRespondedId;
 
     /// <param name="ports">The ports of the servers, which are also their node numbers.</param>
     /// <param name="records">The persisted records.</param>
@@ -41,21 +41,21 @@ internal sealed class SequencerNode : INode<SequencerMessage>
     public SequencerNode(IEnumerable<int> ports, IReadOnlyList<byte[]> records, int window = ServerProgress.MaxInFlight)
     {
         var saved = SequencerRecord.Read(records);
-        _lastIssued = saved.LastIssued;
-        _lastAnswered = saved.LastAnswered;
+        _lastIssuedId = saved.LastIssuedId;
+        _lastRespondedId = saved.LastRespondedId;
         _servers = ports.ToDictionary(
             port => (long)port,
-            port => new ServerProgress(port, saved.Acknowledged.GetValueOrDefault(port), window)
+            port => new ServerProgress(port, saved.AcknowledgedIdByPort.GetValueOrDefault(port), window)
         );
         _formerServers = saved
-            .Acknowledged.Where(server => !_servers.ContainsKey(server.Key))
+            .AcknowledgedIdByPort.Where(server => !_servers.ContainsKey(server.Key))
             .OrderByDescending(server => server.Value)
             .Take(MaxFormerServers)
             .ToDictionary();
     }
 
-    public Instant NextTick =>
-        _servers.Values.Aggregate(Instant.Forever, (due, server) => Instant.Min(due, DueAt(server)));
+    public Instant NextTickAt =>
+        _servers.Values.Aggregate(Instant.DistantFuture, (due, server) => Instant.Min(due, GetNextDeadline(server)));
 
     /// <summary>Sends the IDs again that were issued before a crash and have not been acknowledged.</summary>
     public void Start(Instant now, Effects<SequencerMessage> effects)
@@ -63,7 +63,7 @@ internal sealed class SequencerNode : INode<SequencerMessage>
         foreach (var server in _servers.Values)
         {
             server.IsLive = HasCaughtUp(server);
-            server.SendMissing(_lastIssued, now, effects);
+            server.SendPendingIds(_lastIssuedId, now, effects);
         }
     }
 
@@ -77,22 +77,22 @@ internal sealed class SequencerNode : INode<SequencerMessage>
             case SequencerMessageKind.Acknowledgment:
                 OnAcknowledgment(_servers[from.Number], message.Id, now, effects);
                 break;
-            case SequencerMessageKind.Unanswered:
-                _servers[from.Number].OnUnanswered(message.Id, now, effects);
+            case SequencerMessageKind.ClosedWithoutAck:
+                _servers[from.Number].OnClosedWithoutAck(message.Id, now, effects);
                 SkipIfFailed(_servers[from.Number], now, effects);
                 break;
             default:
                 throw new ArgumentException($"The sequencer cannot receive {message}.", nameof(message));
         }
 
-        AnswerClients(effects);
+        RespondToClients(effects);
     }
 
     public void OnDisconnected(Address peer, Instant now, Effects<SequencerMessage> effects)
     {
         _servers[peer.Number].OnDisconnected(now);
         SkipIfFailed(_servers[peer.Number], now, effects);
-        AnswerClients(effects);
+        RespondToClients(effects);
     }
 
     public void Tick(Instant now, Effects<SequencerMessage> effects)
@@ -103,16 +103,16 @@ internal sealed class SequencerNode : INode<SequencerMessage>
             SkipIfFailed(server, now, effects);
         }
 
-        AnswerClients(effects);
+        RespondToClients(effects);
     }
 
-    private static Instant DueAt(ServerProgress server) =>
-        server.IsLive ? Instant.Min(server.NextTick, server.WaitingSince + AcknowledgmentTimeout) : server.NextTick;
+    private static Instant GetNextDeadline(ServerProgress server) =>
+        server.IsLive ? Instant.Min(server.NextTickAt, server.WaitingSince + AcknowledgmentTimeout) : server.NextTickAt;
 
     private static void SkipIfFailed(ServerProgress server, Instant now, Effects<SequencerMessage> effects)
     {
-        var isSilent = server.WaitingSince + AcknowledgmentTimeout <= now;
-        if (server.IsLive && (server.IsRecovering || isSilent))
+        var hasTimedOut = server.WaitingSince + AcknowledgmentTimeout <= now;
+        if (server.IsLive && (server.IsRecovering || hasTimedOut))
         {
             server.IsLive = false;
             effects.Print($"Server {server.Port} has not acknowledged an ID. Clients no longer wait for it.");
@@ -122,20 +122,20 @@ internal sealed class SequencerNode : INode<SequencerMessage>
     private void OnRequest(Address client, Instant now, Effects<SequencerMessage> effects)
     {
         // The counter is durable before the ID leaves this node, so no restart can issue the ID again.
-        _lastIssued++;
+        _lastIssuedId++;
         Persist(effects);
-        _waiting.Enqueue((client, _lastIssued));
+        _pendingRequests.Enqueue((client, _lastIssuedId));
         foreach (var server in _servers.Values)
         {
-            server.SendMissing(_lastIssued, now, effects);
+            server.SendPendingIds(_lastIssuedId, now, effects);
         }
     }
 
     private void OnAcknowledgment(ServerProgress server, long id, Instant now, Effects<SequencerMessage> effects)
     {
         // Anyone can send IDs to a server, so it may report one that has not been issued yet.
-        server.OnAcknowledgment(Math.Min(id, _lastIssued), now);
-        server.SendMissing(_lastIssued, now, effects);
+        server.OnAcknowledgment(Math.Min(id, _lastIssuedId), now);
+        server.SendPendingIds(_lastIssuedId, now, effects);
         if (!server.IsLive && HasCaughtUp(server))
         {
             server.IsLive = true;
@@ -148,23 +148,24 @@ internal sealed class SequencerNode : INode<SequencerMessage>
     /// A server counts as live only once it has every ID that a client has received. Otherwise the next client would
     /// have to wait for the server's whole backlog.
     /// </summary>
-    private bool HasCaughtUp(ServerProgress server) => !server.IsRecovering && server.Acknowledged >= _lastAnswered;
+    private bool HasCaughtUp(ServerProgress server) =>
+        !server.IsRecovering && server.LastAcknowledgedId >= _lastRespondedId;
 
     /// <summary>Answers the clients whose IDs every live server has delivered.</summary>
-    private void AnswerClients(Effects<SequencerMessage> effects)
+    private void RespondToClients(Effects<SequencerMessage> effects)
     {
-        var deliveredByAll = _servers.Values.Min(server => server.IsLive ? server.Acknowledged : _lastIssued);
-        var answeredBefore = _lastAnswered;
-        while (_waiting.TryPeek(out var next) && next.Id <= deliveredByAll)
+        var deliveredByAll = _servers.Values.Min(server => server.IsLive ? server.LastAcknowledgedId : _lastIssuedId);
+        var previousRespondedId = _lastRespondedId;
+        while (_pendingRequests.TryPeek(out var next) && next.Id <= deliveredByAll)
         {
-            _waiting.Dequeue();
-            _lastAnswered = next.Id;
+            _pendingRequests.Dequeue();
+            _lastRespondedId = next.Id;
             effects.Send(next.Client, SequencerMessage.Response(next.Id));
         }
 
         // Uniqueness does not depend on this write. It saves the acknowledgments, so that a restart resends only the
         // IDs that were in flight. See ServerProgress for why duplicates are worth avoiding.
-        if (_lastAnswered > answeredBefore)
+        if (_lastRespondedId > previousRespondedId)
         {
             Persist(effects);
         }
@@ -175,10 +176,10 @@ internal sealed class SequencerNode : INode<SequencerMessage>
         var acknowledged = new Dictionary<int, long>(_formerServers);
         foreach (var server in _servers.Values)
         {
-            acknowledged[server.Port] = server.Acknowledged;
+            acknowledged[server.Port] = server.LastAcknowledgedId;
         }
 
-        effects.PersistSnapshot(new SequencerRecord(_lastIssued, _lastAnswered, acknowledged).ToBytes());
+        effects.PersistSnapshot(new SequencerRecord(_lastIssuedId, _lastRespondedId, acknowledged).ToBytes());
     }
 }
 
@@ -187,33 +188,33 @@ internal sealed class SequencerNode : INode<SequencerMessage>
 /// <param name="records">The persisted records.</param>
 internal sealed class ServerNode(IReadOnlyList<byte[]> records) : INode<SequencerMessage>
 {
-    public const int MaxHeldBack = 1024;
+    public const int MaxHoldBackQueueLength = 1024;
 
     /// <summary>The IDs that arrived early, lowest first, each with the connection that carried it.</summary>
     private readonly PriorityQueue<(Address Sender, long Id), long> _holdBackQueue = new();
 
     /// <summary>The last ID that was delivered, or 0.</summary>
-    public long Delivered { get; private set; } = ServerRecord.Read(records).Delivered;
+    public long LastDeliveredId { get; private set; } = ServerRecord.Read(records).LastDeliveredId;
 
-    public Instant NextTick => Instant.Forever;
+    public Instant NextTickAt => Instant.DistantFuture;
 
     public void Receive(Address from, SequencerMessage message, Instant now, Effects<SequencerMessage> effects)
     {
         _holdBackQueue.Enqueue((from, message.Id), message.Id);
-        while (_holdBackQueue.TryPeek(out var lowest, out _) && lowest.Id <= Delivered + 1)
+        while (_holdBackQueue.TryPeek(out var lowest, out _) && lowest.Id <= LastDeliveredId + 1)
         {
             _holdBackQueue.Dequeue();
-            if (lowest.Id == Delivered + 1)
+            if (lowest.Id == LastDeliveredId + 1)
             {
-                Delivered = lowest.Id;
-                effects.PersistSnapshot(new ServerRecord(Delivered).ToBytes());
+                LastDeliveredId = lowest.Id;
+                effects.PersistSnapshot(new ServerRecord(LastDeliveredId).ToBytes());
             }
 
             // A duplicate is acknowledged too, because the first acknowledgment may have been lost.
             effects.Send(lowest.Sender, SequencerMessage.Acknowledgment(lowest.Id));
         }
 
-        if (_holdBackQueue.Count > MaxHeldBack)
+        if (_holdBackQueue.Count > MaxHoldBackQueueLength)
         {
             DropHighest(effects);
         }
@@ -233,6 +234,6 @@ internal sealed class ServerNode(IReadOnlyList<byte[]> records) : INode<Sequence
     {
         var highest = _holdBackQueue.UnorderedItems.MaxBy(item => item.Priority).Element;
         _holdBackQueue.Remove(highest, out _, out _);
-        effects.Send(highest.Sender, SequencerMessage.Unanswered(highest.Id));
+        effects.Send(highest.Sender, SequencerMessage.ClosedWithoutAck(highest.Id));
     }
 }

@@ -3,12 +3,16 @@ using Ordo.Primitives;
 namespace Ordo.Classics.Core.Sequencer;
 
 /// <summary>The durable state of the sequencer. Each record replaces the one before it.</summary>
-/// <param name="LastIssued">The highest ID that was assigned to a request.</param>
-/// <param name="LastAnswered">The highest ID that was sent to a client.</param>
-/// <param name="Acknowledged">The last ID that each server has acknowledged, by port.</param>
-internal sealed record SequencerRecord(long LastIssued, long LastAnswered, IReadOnlyDictionary<int, long> Acknowledged)
+/// <param name="LastIssuedId">The highest ID that was assigned to a request.</param>
+/// <param name="LastRespondedId">The highest ID that was sent to a client.</param>
+/// <param name="AcknowledgedIdByPort">The last ID that each server has acknowledged, by port.</param>
+internal sealed record SequencerRecord(
+    long LastIssuedId,
+    long LastRespondedId,
+    IReadOnlyDictionary<int, long> AcknowledgedIdByPort
+)
 {
-    private const string Format = "sequencer/1";
+    private const string FormatId = "sequencer/1";
 
     /// <exception cref="FormatException">The records have another format.</exception>
     public static SequencerRecord Read(IReadOnlyList<byte[]> records)
@@ -20,30 +24,30 @@ internal sealed record SequencerRecord(long LastIssued, long LastAnswered, IRead
         }
 
         var reader = new ByteReader(records[^1]);
-        var format = reader.Text();
-        var lastIssued = (long)reader.Var();
-        var lastAnswered = (long)reader.Var();
-        while (reader is { Remaining: > 0, Failed: false })
+        var format = reader.ReadString();
+        var lastIssuedId = (long)reader.ReadVarUInt64();
+        var lastRespondedId = (long)reader.ReadVarUInt64();
+        while (reader is { Remaining: > 0, HasFailed: false })
         {
-            var port = (int)reader.Var();
-            acknowledged[port] = (long)reader.Var();
+            var port = (int)reader.ReadVarUInt64();
+            acknowledged[port] = (long)reader.ReadVarUInt64();
         }
 
-        return format == Format && reader.IsComplete
-            ? new SequencerRecord(lastIssued, lastAnswered, acknowledged)
-            : throw new FormatException($"The records do not have the format {Format}.");
+        return format == FormatId && reader.IsFullyConsumed
+            ? new SequencerRecord(lastIssuedId, lastRespondedId, acknowledged)
+            : throw new FormatException($"The records do not have the format {FormatId}.");
     }
 
     public byte[] ToBytes()
     {
         var writer = new ByteWriter();
-        writer.Text(Format);
-        writer.Var((ulong)LastIssued);
-        writer.Var((ulong)LastAnswered);
-        foreach (var (port, id) in Acknowledged)
+        writer.WriteString(FormatId);
+        writer.WriteVarUInt64((ulong)LastIssuedId);
+        writer.WriteVarUInt64((ulong)LastRespondedId);
+        foreach (var (port, id) in AcknowledgedIdByPort)
         {
-            writer.Var((ulong)port);
-            writer.Var((ulong)id);
+            writer.WriteVarUInt64((ulong)port);
+            writer.WriteVarUInt64((ulong)id);
         }
 
         return writer.ToArray();
@@ -51,10 +55,10 @@ internal sealed record SequencerRecord(long LastIssued, long LastAnswered, IRead
 }
 
 /// <summary>The durable state of a server. Each record replaces the one before it.</summary>
-/// <param name="Delivered">The last ID that the server has delivered.</param>
-internal sealed record ServerRecord(long Delivered)
+/// <param name="LastDeliveredId">The last ID that the server has delivered.</param>
+internal sealed record ServerRecord(long LastDeliveredId)
 {
-    private const string Format = "sequencer-server/1";
+    private const string FormatId = "sequencer-server/1";
 
     /// <exception cref="FormatException">The records have another format.</exception>
     public static ServerRecord Read(IReadOnlyList<byte[]> records)
@@ -65,18 +69,18 @@ internal sealed record ServerRecord(long Delivered)
         }
 
         var reader = new ByteReader(records[^1]);
-        var format = reader.Text();
-        var delivered = (long)reader.Var();
-        return format == Format && reader.IsComplete
-            ? new ServerRecord(delivered)
-            : throw new FormatException($"The records do not have the format {Format}.");
+        var format = reader.ReadString();
+        var lastDeliveredId = (long)reader.ReadVarUInt64();
+        return format == FormatId && reader.IsFullyConsumed
+            ? new ServerRecord(lastDeliveredId)
+            : throw new FormatException($"The records do not have the format {FormatId}.");
     }
 
     public byte[] ToBytes()
     {
         var writer = new ByteWriter();
-        writer.Text(Format);
-        writer.Var((ulong)Delivered);
+        writer.WriteString(FormatId);
+        writer.WriteVarUInt64((ulong)LastDeliveredId);
         return writer.ToArray();
     }
 }

@@ -16,7 +16,7 @@ internal enum SequencerMessageKind
     Acknowledgment,
 
     /// <summary>A server has closed the connection that carried this ID without acknowledging it.</summary>
-    Unanswered,
+    ClosedWithoutAck,
 }
 
 /// <summary>A message between a client, the sequencer and a server.</summary>
@@ -30,7 +30,7 @@ internal readonly record struct SequencerMessage(SequencerMessageKind Kind, long
 
     public static SequencerMessage Acknowledgment(long id) => new(SequencerMessageKind.Acknowledgment, id);
 
-    public static SequencerMessage Unanswered(long id) => new(SequencerMessageKind.Unanswered, id);
+    public static SequencerMessage ClosedWithoutAck(long id) => new(SequencerMessageKind.ClosedWithoutAck, id);
 
     public override string ToString() => Kind == SequencerMessageKind.Request ? $"{Kind}" : $"{Kind} {Id}";
 }

@@ -18,9 +18,9 @@ namespace Ordo.Classics.Core.Sequencer;
 /// </para>
 /// </remarks>
 /// <param name="port">The server's port, which is also its node number.</param>
-/// <param name="acknowledged">The last ID that the server is known to have delivered.</param>
+/// <param name="lastAcknowledgedId">The last ID that the server is known to have delivered.</param>
 /// <param name="window">How many IDs may await acknowledgment, from 1 to <see cref="MaxInFlight"/>.</param>
-internal sealed class ServerProgress(int port, long acknowledged, int window)
+internal sealed class ServerProgress(int port, long lastAcknowledgedId, int window)
 {
     /// <summary>
     /// The largest window. A window lets a server cover several IDs with one flush. This one fits in the listen
@@ -41,10 +41,10 @@ internal sealed class ServerProgress(int port, long acknowledged, int window)
     public static readonly TimeSpan ResendTimeout = TimeSpan.FromSeconds(10);
 
     private State _state = State.Streaming;
-    private long _lastSent = acknowledged;
+    private long _lastSentId = lastAcknowledgedId;
 
     /// <summary>The last probe that the server could not acknowledge. It may still be in the server's queue.</summary>
-    private long _heldBackProbe;
+    private long _unacknowledgedProbeId;
 
     private enum State
     {
@@ -64,7 +64,7 @@ internal sealed class ServerProgress(int port, long acknowledged, int window)
     public int Port => port;
 
     /// <summary>The last ID that the server is known to have delivered.</summary>
-    public long Acknowledged { get; private set; } = acknowledged;
+    public long LastAcknowledgedId { get; private set; } = lastAcknowledgedId;
 
     /// <summary>Whether clients wait for this server.</summary>
     public bool IsLive { get; set; }
@@ -72,10 +72,10 @@ internal sealed class ServerProgress(int port, long acknowledged, int window)
     /// <summary>Whether a failure has made the server's position uncertain.</summary>
     public bool IsRecovering => _state != State.Streaming;
 
-    /// <summary>When the current wait began, or <see cref="Instant.Forever"/> if nothing is outstanding.</summary>
-    public Instant WaitingSince { get; private set; } = Instant.Forever;
+    /// <summary>When the current wait began, or <see cref="Instant.DistantFuture"/> if nothing is outstanding.</summary>
+    public Instant WaitingSince { get; private set; } = Instant.DistantFuture;
 
-    public Instant NextTick =>
+    public Instant NextTickAt =>
         _state switch
         {
             State.Paused => WaitingSince + RetryDelay,
@@ -84,63 +84,63 @@ internal sealed class ServerProgress(int port, long acknowledged, int window)
         };
 
     /// <summary>Sends the next IDs, as far as the window allows.</summary>
-    public void SendMissing(long lastIssued, Instant now, Effects<SequencerMessage> effects)
+    public void SendPendingIds(long lastIssuedId, Instant now, Effects<SequencerMessage> effects)
     {
         if (IsRecovering)
         {
             return;
         }
 
-        var last = Math.Min(lastIssued, Acknowledged + window);
+        var last = Math.Min(lastIssuedId, LastAcknowledgedId + window);
 
         // A replay stops before the probe until the gap is filled. The server then acknowledges the probe and whatever
         // it has queued behind it, so these IDs need not be sent twice.
-        if (Acknowledged < _heldBackProbe - 1)
+        if (LastAcknowledgedId < _unacknowledgedProbeId - 1)
         {
-            last = Math.Min(last, _heldBackProbe - 1);
+            last = Math.Min(last, _unacknowledgedProbeId - 1);
         }
 
-        while (_lastSent < last)
+        while (_lastSentId < last)
         {
-            _lastSent++;
+            _lastSentId++;
             WaitingSince = Instant.Min(WaitingSince, now);
-            Send(_lastSent, effects);
+            Send(_lastSentId, effects);
         }
     }
 
     /// <summary>Handles an acknowledgment. It covers all lower IDs, because servers deliver in order.</summary>
     public void OnAcknowledgment(long id, Instant now)
     {
-        if (_state == State.Streaming && id > Acknowledged)
+        if (_state == State.Streaming && id > LastAcknowledgedId)
         {
-            Acknowledged = id;
-            _lastSent = Math.Max(_lastSent, id);
-            WaitingSince = _lastSent > id ? now : Instant.Forever;
+            LastAcknowledgedId = id;
+            _lastSentId = Math.Max(_lastSentId, id);
+            WaitingSince = _lastSentId > id ? now : Instant.DistantFuture;
         }
-        else if (IsRecovering && id >= Acknowledged)
+        else if (IsRecovering && id >= LastAcknowledgedId)
         {
             ResumeAfter(id);
         }
         else if (_state == State.Rewinding)
         {
             // The server responds, but not to the probe. It has lost IDs that it once acknowledged.
-            _heldBackProbe = Acknowledged;
+            _unacknowledgedProbeId = LastAcknowledgedId;
             ResumeAfter(id);
         }
     }
 
     /// <summary>Handles a connection that the server closed without an acknowledgment.</summary>
     /// <remarks>Only the lowest outstanding ID matters, because its acknowledgment may cover the others.</remarks>
-    public void OnUnanswered(long id, Instant now, Effects<SequencerMessage> effects)
+    public void OnClosedWithoutAck(long id, Instant now, Effects<SequencerMessage> effects)
     {
         switch (_state)
         {
-            case State.Probing when id == Acknowledged:
+            case State.Probing when id == LastAcknowledgedId:
                 Rewind(now, effects);
                 break;
-            case State.Streaming when id == Acknowledged + 1 && id <= _lastSent:
+            case State.Streaming when id == LastAcknowledgedId + 1 && id <= _lastSentId:
             case State.Rewinding when id == 1:
-                Enter(State.Paused, now);
+                TransitionTo(State.Paused, now);
                 break;
         }
     }
@@ -149,49 +149,49 @@ internal sealed class ServerProgress(int port, long acknowledged, int window)
     public void OnDisconnected(Instant now)
     {
         // With nothing outstanding, the report is about an ID that has been acknowledged since.
-        if (WaitingSince != Instant.Forever)
+        if (WaitingSince != Instant.DistantFuture)
         {
-            Enter(State.Paused, now);
+            TransitionTo(State.Paused, now);
         }
     }
 
     public void Tick(Instant now, Effects<SequencerMessage> effects)
     {
-        if (now < NextTick)
+        if (now < NextTickAt)
         {
             return;
         }
 
-        if (_state == State.Probing || Acknowledged <= 1)
+        if (_state == State.Probing || LastAcknowledgedId <= 1)
         {
             Rewind(now, effects);
         }
         else
         {
-            Enter(State.Probing, now);
-            Send(Acknowledged, effects);
+            TransitionTo(State.Probing, now);
+            Send(LastAcknowledgedId, effects);
         }
     }
 
     private void Rewind(Instant now, Effects<SequencerMessage> effects)
     {
-        Enter(State.Rewinding, now);
+        TransitionTo(State.Rewinding, now);
         Send(1, effects);
     }
 
     private void ResumeAfter(long id)
     {
-        Acknowledged = id;
-        _lastSent = id;
-        Enter(State.Streaming, Instant.Forever);
+        LastAcknowledgedId = id;
+        _lastSentId = id;
+        TransitionTo(State.Streaming, Instant.DistantFuture);
     }
 
-    private void Enter(State state, Instant waitingSince)
+    private void TransitionTo(State state, Instant waitingSince)
     {
         _state = state;
         WaitingSince = waitingSince;
     }
 
     private void Send(long id, Effects<SequencerMessage> effects) =>
-        effects.Send(Address.Node(port), SequencerMessage.Broadcast(id));
+        effects.Send(Address.ForNode(port), SequencerMessage.Broadcast(id));
 }

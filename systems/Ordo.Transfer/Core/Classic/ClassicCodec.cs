@@ -21,10 +21,10 @@ internal static class ClassicCodec
     /// <summary>
     /// The longest datagram that is no data: a start with the longest name and two of the longest numbers.
     /// </summary>
-    public const int MaxHeader = 512;
+    public const int MaxHeaderSize = 512;
 
     /// <summary>The longest acknowledgement: two of the longest numbers.</summary>
-    public const int MaxAck = 64;
+    public const int MaxAckSize = 64;
 
     private static readonly UTF8Encoding StrictUtf8 = new(
         encoderShouldEmitUTF8Identifier: false,
@@ -36,25 +36,25 @@ internal static class ClassicCodec
     /// <summary>
     /// Reads a start: type and number from the left, the size from the right, so that a name may hold the delimiter.
     /// </summary>
-    public static bool TryReadStart(ReadOnlySpan<byte> datagram, out ClassicStart start)
+    public static bool TryReadStart(ReadOnlySpan<byte> datagram, out ClassicStartMessage start)
     {
         start = null!;
-        if (!TryReadHead(datagram, (byte)'s', out var sequence, out var rest))
+        if (!TryReadHeader(datagram, (byte)'s', out var sequence, out var rest))
         {
             return false;
         }
 
-        var cut = rest.LastIndexOf(Delimiter);
+        var delimiterIndex = rest.LastIndexOf(Delimiter);
         if (
-            cut < 0
-            || !TryReadNumber(rest[(cut + Delimiter.Length)..], out var size, out var isMarked)
-            || !Utf8.IsValid(rest[..cut])
+            delimiterIndex < 0
+            || !TryReadNumber(rest[(delimiterIndex + Delimiter.Length)..], out var size, out var supportsFastMode)
+            || !Utf8.IsValid(rest[..delimiterIndex])
         )
         {
             return false;
         }
 
-        start = new ClassicStart(sequence, StrictUtf8.GetString(rest[..cut]), size, isMarked);
+        start = new ClassicStartMessage(sequence, StrictUtf8.GetString(rest[..delimiterIndex]), size, supportsFastMode);
         return true;
     }
 
@@ -62,76 +62,81 @@ internal static class ClassicCodec
     /// Reads a data message, cut at the first two delimiters only: the bytes of the file may hold more.
     /// </summary>
     public static bool TryReadData(ReadOnlySpan<byte> datagram, out long sequence, out ReadOnlySpan<byte> bytes) =>
-        TryReadHead(datagram, (byte)'d', out sequence, out bytes);
+        TryReadHeader(datagram, (byte)'d', out sequence, out bytes);
 
     public static bool TryReadAck(ReadOnlySpan<byte> datagram, out ClassicAck ack)
     {
         ack = default;
-        if (!TrySkip(ref datagram, (byte)'a'))
+        if (!TrySkipMessageType(ref datagram, (byte)'a'))
         {
             return false;
         }
 
-        var cut = datagram.IndexOf(Delimiter);
-        if (cut < 0)
+        var delimiterIndex = datagram.IndexOf(Delimiter);
+        if (delimiterIndex < 0)
         {
-            var isData = TryReadNumber(datagram, out var expected, out _);
+            var isDataAck = TryReadNumber(datagram, out var expected, out _);
             ack = new ClassicAck(expected, null, false);
-            return isData;
+            return isDataAck;
         }
 
         if (
-            !TryReadNumber(datagram[..cut], out var next, out _)
-            || !TryReadNumber(datagram[(cut + Delimiter.Length)..], out var size, out var isMarked)
+            !TryReadNumber(datagram[..delimiterIndex], out var nextSequence, out _)
+            || !TryReadNumber(datagram[(delimiterIndex + Delimiter.Length)..], out var size, out var supportsFastMode)
         )
         {
             return false;
         }
 
-        ack = new ClassicAck(next, size, isMarked);
+        ack = new ClassicAck(nextSequence, size, supportsFastMode);
         return true;
     }
 
     /// <summary>Writes a start.</summary>
-    /// <param name="into">At least <see cref="MaxHeader"/> bytes.</param>
+    /// <param name="destination">At least <see cref="MaxHeaderSize"/> bytes.</param>
     /// <param name="start">
-    /// The start; its name has at most <see cref="MaxHeader"/> - <see cref="MaxAck"/> bytes.
+    /// The start; its name has at most <see cref="MaxHeaderSize"/> - <see cref="MaxAckSize"/> bytes.
     /// </param>
     /// <returns>How many bytes it has.</returns>
-    public static int WriteStart(Span<byte> into, ClassicStart start)
+    public static int WriteStart(Span<byte> destination, ClassicStartMessage start)
     {
-        var mark = start.IsMarked ? "0" : "";
+        var prefix = start.SupportsFastMode ? "0" : "";
         Utf8.TryWrite(
-            into,
+            destination,
             CultureInfo.InvariantCulture,
-            $"s | {start.Sequence} | {start.Name} | {mark}{start.TotalSize}",
+            $"s | {start.Sequence} | {start.Name} | {prefix}{start.TotalSize}",
             out var length
         );
         return length;
     }
 
     /// <summary>Writes what stands before the bytes of a data message.</summary>
-    public static int WriteDataHeader(Span<byte> into, long sequence)
+    public static int WriteDataHeader(Span<byte> destination, long sequence)
     {
-        Utf8.TryWrite(into, CultureInfo.InvariantCulture, $"d | {sequence} | ", out var length);
+        Utf8.TryWrite(destination, CultureInfo.InvariantCulture, $"d | {sequence} | ", out var length);
         return length;
     }
 
-    public static int WriteStartAck(Span<byte> into, long next, int bufferSize, bool isMarked)
+    public static int WriteStartAck(Span<byte> destination, long nextSequence, int bufferSize, bool supportsFastMode)
     {
-        var mark = isMarked ? "0" : "";
-        Utf8.TryWrite(into, CultureInfo.InvariantCulture, $"a | {next} | {mark}{bufferSize}", out var length);
+        var prefix = supportsFastMode ? "0" : "";
+        Utf8.TryWrite(
+            destination,
+            CultureInfo.InvariantCulture,
+            $"a | {nextSequence} | {prefix}{bufferSize}",
+            out var length
+        );
         return length;
     }
 
     /// <summary>Writes the acknowledgement of a data message.</summary>
-    public static int WriteDataAck(Span<byte> into, long next)
+    public static int WriteDataAck(Span<byte> destination, long nextSequence)
     {
-        Utf8.TryWrite(into, CultureInfo.InvariantCulture, $"a | {next}", out var length);
+        Utf8.TryWrite(destination, CultureInfo.InvariantCulture, $"a | {nextSequence}", out var length);
         return length;
     }
 
-    private static bool TryReadHead(
+    private static bool TryReadHeader(
         ReadOnlySpan<byte> datagram,
         byte type,
         out long sequence,
@@ -140,23 +145,23 @@ internal static class ClassicCodec
     {
         rest = default;
         sequence = 0;
-        if (!TrySkip(ref datagram, type))
+        if (!TrySkipMessageType(ref datagram, type))
         {
             return false;
         }
 
-        var cut = datagram.IndexOf(Delimiter);
-        if (cut < 0 || !TryReadNumber(datagram[..cut], out sequence, out _))
+        var delimiterIndex = datagram.IndexOf(Delimiter);
+        if (delimiterIndex < 0 || !TryReadNumber(datagram[..delimiterIndex], out sequence, out _))
         {
             return false;
         }
 
-        rest = datagram[(cut + Delimiter.Length)..];
+        rest = datagram[(delimiterIndex + Delimiter.Length)..];
         return true;
     }
 
     /// <summary>Passes over the type and the delimiter behind it.</summary>
-    private static bool TrySkip(ref ReadOnlySpan<byte> datagram, byte type)
+    private static bool TrySkipMessageType(ref ReadOnlySpan<byte> datagram, byte type)
     {
         if (datagram.IsEmpty || datagram[0] != type || !datagram[1..].StartsWith(Delimiter))
         {
@@ -168,13 +173,13 @@ internal static class ClassicCodec
     }
 
     /// <summary>Reads a number of decimal digits and nothing else.</summary>
-    private static bool TryReadNumber(ReadOnlySpan<byte> text, out long number, out bool isMarked)
+    private static bool TryReadNumber(ReadOnlySpan<byte> text, out long number, out bool hasLeadingZero)
     {
-        isMarked = text is [(byte)'0', _] or [(byte)'0', not (byte)'0', ..];
+        hasLeadingZero = text is [(byte)'0', _] or [(byte)'0', not (byte)'0', ..];
         number = 0;
         return !text.ContainsAnyExceptInRange((byte)'0', (byte)'9')
-            && Utf8Parser.TryParse(text, out number, out var read)
-            && read == text.Length
+            && Utf8Parser.TryParse(text, out number, out var bytesConsumed)
+            && bytesConsumed == text.Length
             && number <= MaxNumber;
     }
 }

@@ -3,17 +3,17 @@ namespace Ordo.Transfer.Core.Classic;
 /// <summary>The first message of a file.</summary>
 /// <param name="Sequence">Its number; the k-th data message has this number and k.</param>
 /// <param name="Name">What the client calls the file, unchecked.</param>
-/// <param name="IsMarked">
+/// <param name="SupportsFastMode">
 /// Whether the size has a leading zero: it reads the same, and shows that the sender can do more.
 /// </param>
-internal sealed record ClassicStart(long Sequence, string Name, long TotalSize, bool IsMarked);
+internal sealed record ClassicStartMessage(long Sequence, string Name, long TotalSize, bool SupportsFastMode);
 
 /// <summary>An acknowledgement.</summary>
-/// <param name="Next">The number of the message that the server waits for.</param>
+/// <param name="NextSequence">The number of the message that the server waits for.</param>
 /// <param name="BufferSize">
 /// The largest datagram that the server takes; only the acknowledgement of a start has it.
 /// </param>
-/// <param name="IsMarked">
-/// Whether that size is written with one leading zero, as <see cref="ClassicStart.IsMarked"/>.
+/// <param name="SupportsFastMode">
+/// Whether that size is written with one leading zero, as <see cref="ClassicStartMessage.SupportsFastMode"/>.
 /// </param>
-internal readonly record struct ClassicAck(long Next, long? BufferSize, bool IsMarked);
+internal readonly record struct ClassicAck(long NextSequence, long? BufferSize, bool SupportsFastMode);

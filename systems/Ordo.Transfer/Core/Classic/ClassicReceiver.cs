@@ -10,24 +10,24 @@ namespace Ordo.Transfer.Core.Classic;
 /// before once the shell has taken its bytes over. No answer is longer than what it answers, but for one byte that the
 /// acknowledgement of a start may have more: forging addresses gains nothing.
 /// </remarks>
-internal sealed class ClassicReceiver(ClassicReceiverOptions options, IClassicEffects effects)
+internal sealed class ClassicReceiver(ClassicReceiverOptions options, IClassicReceiverEffects effects)
 {
     /// <summary>How long an unfinished session may be silent.</summary>
-    public static readonly TimeSpan SilenceLimit = TimeSpan.FromSeconds(3);
+    public static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(3);
 
     /// <summary>How long a finished session still repeats its last acknowledgement.</summary>
-    public static readonly TimeSpan FinishedLimit = TimeSpan.FromSeconds(1);
+    public static readonly TimeSpan LingerTime = TimeSpan.FromSeconds(1);
 
     /// <summary>
     /// Two starts at least this far apart, without data between, come from a client that began anew at its old port.
     /// </summary>
     /// <remarks>Clients repeat a start after 0.5 s; what the network doubles comes at nearly the same time.</remarks>
-    public static readonly TimeSpan RestartGap = TimeSpan.FromSeconds(0.4);
+    public static readonly TimeSpan MinRestartInterval = TimeSpan.FromSeconds(0.4);
 
     /// <summary>
     /// With too many sessions, one without data gives way after this time: a client that is there is heard sooner.
     /// </summary>
-    public static readonly TimeSpan FreshLimit = TimeSpan.FromSeconds(1);
+    public static readonly TimeSpan HalfOpenEvictionAge = TimeSpan.FromSeconds(1);
 
     private readonly Dictionary<Peer, ClassicSession> _sessions = [];
     private readonly Dictionary<long, ClassicSession> _byId = [];
@@ -35,22 +35,22 @@ internal sealed class ClassicReceiver(ClassicReceiverOptions options, IClassicEf
     /// <summary>
     /// When to look at which session: one entry for each that waits for its client, put back when it comes too early.
     /// </summary>
-    private readonly SortedSet<(long At, long Id)> _deadlines = [];
+    private readonly SortedSet<(long DueAt, long Id)> _deadlines = [];
 
     private long _lastId;
 
     /// <summary>When <see cref="Tick"/> is due: then or somewhat later a session is over.</summary>
-    public Instant Deadline => _deadlines.Count > 0 ? new Instant(_deadlines.Min.At) : Instant.Forever;
+    public Instant Deadline => _deadlines.Count > 0 ? new Instant(_deadlines.Min.DueAt) : Instant.DistantFuture;
 
-    public int Sessions => _sessions.Count;
+    public int SessionCount => _sessions.Count;
 
     /// <summary>How many senders another protocol serves: they count against the same limit.</summary>
-    public int ServedElsewhere { get; set; }
+    public int FastSessionCount { get; set; }
 
     /// <summary>
     /// How many of them are looked at when their time has come: those whose file is not just being stored.
     /// </summary>
-    public int Scheduled => _deadlines.Count;
+    public int ScheduledCount => _deadlines.Count;
 
     /// <summary>Takes a datagram. What is no message, or too long, is ignored.</summary>
     public void Receive(Instant now, Peer from, ReadOnlySpan<byte> datagram)
@@ -62,37 +62,37 @@ internal sealed class ClassicReceiver(ClassicReceiverOptions options, IClassicEf
 
         if (ClassicCodec.TryReadData(datagram, out var sequence, out var bytes))
         {
-            TakeData(now, from, sequence, bytes, datagram.Length);
+            HandleData(now, from, sequence, bytes, datagram.Length);
         }
         else if (ClassicCodec.TryReadStart(datagram, out var start))
         {
-            TakeStart(now, from, start);
+            HandleStart(now, from, start);
         }
     }
 
     /// <summary>The file of a session stands under its name.</summary>
-    public void Stored(Instant now, long id)
+    public void OnStored(Instant now, long id)
     {
         if (!_byId.TryGetValue(id, out var session))
         {
             return; // Replaced meanwhile.
         }
 
-        session.Stage = SessionStage.Finished;
-        Schedule(session, now + FinishedLimit);
-        if (session.Start.TotalSize == 0)
+        session.State = ClassicSessionState.Finished;
+        Schedule(session, now + LingerTime);
+        if (session.StartMessage.TotalSize == 0)
         {
             AcknowledgeStart(session);
         }
         else
         {
-            session.Next++;
-            Acknowledge(session.From, session.Next);
+            session.NextSequence++;
+            Acknowledge(session.Peer, session.NextSequence);
         }
     }
 
     /// <summary>The disk could not take the file of a session; the shell has dropped what it had of it.</summary>
-    public void StoreFailed(long id)
+    public void OnStoreFailed(long id)
     {
         if (_byId.TryGetValue(id, out var session))
         {
@@ -103,12 +103,12 @@ internal sealed class ClassicReceiver(ClassicReceiverOptions options, IClassicEf
     /// <summary>
     /// Forgets this client's session if it has no data yet, without a word: another protocol goes on with it.
     /// </summary>
-    public void HandOver(Peer from)
+    public void HandOffToFastMode(Peer from)
     {
-        if (_sessions.TryGetValue(from, out var session) && session.IsFresh)
+        if (_sessions.TryGetValue(from, out var session) && session.IsHalfOpen)
         {
             Remove(session);
-            effects.Drop(session.Id);
+            effects.DiscardFile(session.Id);
         }
     }
 
@@ -123,84 +123,97 @@ internal sealed class ClassicReceiver(ClassicReceiverOptions options, IClassicEf
                 continue;
             }
 
-            if (session.Stage == SessionStage.Open)
+            if (session.State == ClassicSessionState.Receiving)
             {
-                effects.Tell(ClassicEvent.Silent, session.From, session.Start, session.Received);
-                effects.Drop(session.Id);
+                effects.ReportEvent(
+                    ClassicSessionEvent.TimedOut,
+                    session.Peer,
+                    session.StartMessage,
+                    session.ReceivedBytes
+                );
+                effects.DiscardFile(session.Id);
             }
 
             Remove(session);
         }
     }
 
-    private void TakeStart(Instant now, Peer from, ClassicStart start)
+    private void HandleStart(Instant now, Peer from, ClassicStartMessage start)
     {
-        if (!_sessions.TryGetValue(from, out var old))
+        if (!_sessions.TryGetValue(from, out var existing))
         {
-            Begin(now, from, start);
+            BeginSession(now, from, start);
         }
-        else if (old.Start == start && (old.Stage != SessionStage.Finished || start.TotalSize == 0))
+        else if (
+            existing.StartMessage == start
+            && (existing.State != ClassicSessionState.Finished || start.TotalSize == 0)
+        )
         {
-            TakeStartAgain(now, old);
+            HandleRepeatedStart(now, existing);
         }
         else
         {
-            Replace(now, old, start);
+            ReplaceSession(now, existing, start);
         }
     }
 
     /// <summary>
     /// The start of a session came again, from a client that missed the answer, or from one that began anew.
     /// </summary>
-    private void TakeStartAgain(Instant now, ClassicSession session)
+    private void HandleRepeatedStart(Instant now, ClassicSession session)
     {
-        if (session.IsAcknowledged && session.IsFresh)
+        if (session.IsStartAcknowledged && session.IsHalfOpen)
         {
-            Touch(now, session);
+            ResetIdleDeadline(now, session);
             AcknowledgeStart(session);
         }
         else if (
-            session.Stage == SessionStage.Open
-            && session.StartedAgain != Instant.Never
-            && now - session.StartedAgain >= RestartGap
+            session.State == ClassicSessionState.Receiving
+            && session.StartRepeatedAt != Instant.DistantPast
+            && now - session.StartRepeatedAt >= MinRestartInterval
         )
         {
-            Replace(now, session, session.Start);
+            ReplaceSession(now, session, session.StartMessage);
         }
-        else if (session.StartedAgain == Instant.Never)
+        else if (session.StartRepeatedAt == Instant.DistantPast)
         {
-            session.StartedAgain = now;
+            session.StartRepeatedAt = now;
         }
     }
 
-    private void Replace(Instant now, ClassicSession old, ClassicStart start)
+    private void ReplaceSession(Instant now, ClassicSession existing, ClassicStartMessage start)
     {
-        if (old.Stage == SessionStage.Open)
+        if (existing.State == ClassicSessionState.Receiving)
         {
-            effects.Tell(ClassicEvent.Replaced, old.From, old.Start, old.Received);
-            effects.Drop(old.Id);
+            effects.ReportEvent(
+                ClassicSessionEvent.Replaced,
+                existing.Peer,
+                existing.StartMessage,
+                existing.ReceivedBytes
+            );
+            effects.DiscardFile(existing.Id);
         }
 
-        Remove(old);
-        if (Begin(now, old.From, start) is { } session && old.Stage == SessionStage.Finished)
+        Remove(existing);
+        if (BeginSession(now, existing.Peer, start) is { } session && existing.State == ClassicSessionState.Finished)
         {
-            session.NextOfFinished = old.Next;
+            session.PreviousSessionFinalAck = existing.NextSequence;
         }
     }
 
-    private ClassicSession? Begin(Instant now, Peer from, ClassicStart start)
+    private ClassicSession? BeginSession(Instant now, Peer from, ClassicStartMessage start)
     {
         var session = new ClassicSession(++_lastId, from, start);
-        var isOffer = start.IsMarked && options.OffersFast;
-        var hasRoom = _sessions.Count + ServedElsewhere < options.MaxSessions || TryMakeRoom(now);
-        if (!hasRoom && !isOffer)
+        var canUpgrade = start.SupportsFastMode && options.SupportsFastMode;
+        var hasCapacity = _sessions.Count + FastSessionCount < options.MaxSessions || TryEvictHalfOpenSession(now);
+        if (!hasCapacity && !canUpgrade)
         {
-            effects.TellFull(from);
+            effects.ReportSessionLimitReached(from);
         }
 
-        if (!hasRoom || options.NeedsKey || !effects.TryBegin(session.Id, from, start))
+        if (!hasCapacity || options.RequiresKey || !effects.TryBeginFile(session.Id, from, start))
         {
-            if (isOffer)
+            if (canUpgrade)
             {
                 AcknowledgeStart(session); // The other protocol has words for what is wrong.
             }
@@ -210,9 +223,9 @@ internal sealed class ClassicReceiver(ClassicReceiverOptions options, IClassicEf
 
         _sessions.Add(from, session);
         _byId.Add(session.Id, session);
-        Schedule(session, now + SilenceLimit);
-        effects.Tell(ClassicEvent.Started, from, start, 0);
-        if (session.IsWhole && !isOffer)
+        Schedule(session, now + IdleTimeout);
+        effects.ReportEvent(ClassicSessionEvent.Started, from, start, 0);
+        if (session.IsComplete && !canUpgrade)
         {
             Finish(session);
         }
@@ -225,17 +238,17 @@ internal sealed class ClassicReceiver(ClassicReceiverOptions options, IClassicEf
     }
 
     /// <summary>Removes a session of which only a start came, and that a while ago.</summary>
-    private bool TryMakeRoom(Instant now)
+    private bool TryEvictHalfOpenSession(Instant now)
     {
         foreach (var session in _sessions.Values)
         {
             if (
-                session.IsFresh
-                && session.Stage == SessionStage.Open
-                && session.Deadline - now <= SilenceLimit - FreshLimit
+                session.IsHalfOpen
+                && session.State == ClassicSessionState.Receiving
+                && session.Deadline - now <= IdleTimeout - HalfOpenEvictionAge
             )
             {
-                effects.Drop(session.Id);
+                effects.DiscardFile(session.Id);
                 Remove(session);
                 return true;
             }
@@ -244,102 +257,103 @@ internal sealed class ClassicReceiver(ClassicReceiverOptions options, IClassicEf
         return false;
     }
 
-    private void TakeData(Instant now, Peer from, long sequence, ReadOnlySpan<byte> bytes, int limit)
+    private void HandleData(Instant now, Peer from, long sequence, ReadOnlySpan<byte> bytes, int maxAckSize)
     {
         if (!_sessions.TryGetValue(from, out var session))
         {
-            effects.TellStranger(from);
+            effects.ReportUnknownPeer(from);
             return;
         }
 
-        if (sequence == session.Next)
+        if (sequence == session.NextSequence)
         {
-            if (session.Stage == SessionStage.Open)
+            if (session.State == ClassicSessionState.Receiving)
             {
-                TakeNext(now, session, bytes);
+                HandleInOrderData(now, session, bytes);
             }
 
             return; // The last message again, while the disk is at it: there is no answer yet.
         }
 
-        if (sequence < session.Next)
+        if (sequence < session.NextSequence)
         {
-            effects.Tell(ClassicEvent.Duplicate, from, session.Start, session.Received);
+            effects.ReportEvent(ClassicSessionEvent.Duplicate, from, session.StartMessage, session.ReceivedBytes);
         }
 
-        Touch(now, session);
-        var isOfFinished = session.IsFresh && sequence + 1 == session.NextOfFinished;
-        Acknowledge(from, isOfFinished ? session.NextOfFinished : session.Next, limit);
+        ResetIdleDeadline(now, session);
+        var isFromPreviousSession = session.IsHalfOpen && sequence + 1 == session.PreviousSessionFinalAck;
+        Acknowledge(from, isFromPreviousSession ? session.PreviousSessionFinalAck : session.NextSequence, maxAckSize);
     }
 
-    private void TakeNext(Instant now, ClassicSession session, ReadOnlySpan<byte> bytes)
+    private void HandleInOrderData(Instant now, ClassicSession session, ReadOnlySpan<byte> bytes)
     {
-        Touch(now, session);
-        var taken = bytes[..(int)Math.Min(bytes.Length, session.Start.TotalSize - session.Received)];
-        if (!taken.IsEmpty && !effects.TryStore(session.Id, taken))
+        ResetIdleDeadline(now, session);
+        var accepted = bytes[..(int)Math.Min(bytes.Length, session.StartMessage.TotalSize - session.ReceivedBytes)];
+        if (!accepted.IsEmpty && !effects.TryWrite(session.Id, accepted))
         {
             return;
         }
 
-        session.Received += taken.Length;
-        session.StartedAgain = Instant.Never;
-        effects.Tell(ClassicEvent.Progress, session.From, session.Start, session.Received);
-        if (session.IsWhole)
+        session.ReceivedBytes += accepted.Length;
+        session.StartRepeatedAt = Instant.DistantPast;
+        effects.ReportEvent(ClassicSessionEvent.Progress, session.Peer, session.StartMessage, session.ReceivedBytes);
+        if (session.IsComplete)
         {
             Finish(session);
             return;
         }
 
-        session.Next++;
-        Acknowledge(session.From, session.Next);
+        session.NextSequence++;
+        Acknowledge(session.Peer, session.NextSequence);
     }
 
     private void Finish(ClassicSession session)
     {
-        session.Stage = SessionStage.Storing;
+        session.State = ClassicSessionState.Storing;
         Unschedule(session); // The disk takes its time, and answers in any case.
-        effects.Finish(session.Id);
+        effects.FinishFile(session.Id);
     }
 
-    private static void Touch(Instant now, ClassicSession session)
+    private static void ResetIdleDeadline(Instant now, ClassicSession session)
     {
-        if (session.Stage == SessionStage.Open)
+        if (session.State == ClassicSessionState.Receiving)
         {
-            session.Deadline = now + SilenceLimit;
+            session.Deadline = now + IdleTimeout;
         }
     }
 
-    private void Schedule(ClassicSession session, Instant at)
+    private void Schedule(ClassicSession session, Instant deadline)
     {
         Unschedule(session);
-        (session.Deadline, session.Scheduled) = (at, at);
-        _deadlines.Add((at.Microseconds, session.Id));
+        (session.Deadline, session.NextCheckAt) = (deadline, deadline);
+        _deadlines.Add((deadline.Microseconds, session.Id));
     }
 
-    private void Unschedule(ClassicSession session) => _deadlines.Remove((session.Scheduled.Microseconds, session.Id));
+    private void Unschedule(ClassicSession session) =>
+        _deadlines.Remove((session.NextCheckAt.Microseconds, session.Id));
 
     private void AcknowledgeStart(ClassicSession session)
     {
-        session.IsAcknowledged = true;
-        Span<byte> ack = stackalloc byte[ClassicCodec.MaxAck];
+        session.IsStartAcknowledged = true;
+        Span<byte> ack = stackalloc byte[ClassicCodec.MaxAckSize];
         effects.Send(
-            session.From,
+            session.Peer,
             ack[
                 ..ClassicCodec.WriteStartAck(
                     ack,
-                    session.Start.Sequence + 1,
+                    session.StartMessage.Sequence + 1,
                     options.BufferSize,
-                    session.Start.IsMarked && options.OffersFast
+                    session.StartMessage.SupportsFastMode && options.SupportsFastMode
                 )
             ]
         );
     }
 
-    private void Acknowledge(Peer to, long next, int limit = int.MaxValue)
+    private void Acknowledge(Peer to, long nextSequence, int maxAckSize = int.MaxValue)
     {
-        Span<byte> ack = stackalloc byte[ClassicCodec.MaxAck];
-        var size = ClassicCodec.WriteDataAck(ack, next);
-        if (size <= limit)
+        Span<byte> ack = stackalloc byte[ClassicCodec.MaxAckSize];
+        var size = ClassicCodec.WriteDataAck(ack, nextSequence);
+        if (size <= maxAckSize)
         {
             effects.Send(to, ack[..size]);
         }
@@ -347,7 +361,7 @@ internal sealed class ClassicReceiver(ClassicReceiverOptions options, IClassicEf
 
     private void Remove(ClassicSession session)
     {
-        _sessions.Remove(session.From);
+        _sessions.Remove(session.Peer);
         _byId.Remove(session.Id);
         Unschedule(session);
     }

@@ -16,10 +16,10 @@ internal sealed record ClassicReceiverOptions
     public int MaxSessions { get; init; } = DefaultMaxSessions;
 
     /// <summary>Whether the mark of a start is answered by a mark: the shell can then go on in fast mode.</summary>
-    public bool OffersFast { get; init; }
+    public bool SupportsFastMode { get; init; }
 
     /// <summary>
     /// Whether files are taken only in the fast mode, as this protocol has no keys; marked senders are told to use it.
     /// </summary>
-    public bool NeedsKey { get; init; }
+    public bool RequiresKey { get; init; }
 }

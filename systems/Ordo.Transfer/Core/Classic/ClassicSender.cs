@@ -3,30 +3,30 @@ using Ordo.Primitives;
 namespace Ordo.Transfer.Core.Classic;
 
 /// <summary>What the shell of a <see cref="ClassicSender"/> does next.</summary>
-internal enum SenderStep
+internal enum ClassicSenderAction
 {
     /// <summary>Wait for datagrams, until <see cref="ClassicSender.Deadline"/>.</summary>
     Wait,
 
-    /// <summary>Send <see cref="ClassicSender.Outstanding"/>.</summary>
+    /// <summary>Send <see cref="ClassicSender.PendingDatagram"/>.</summary>
     Send,
 
     /// <summary>
     /// Fill the sender's <c>Room</c> with the file's bytes at <c>Acknowledged</c>, then call <c>Filled</c>.
     /// </summary>
-    Read,
+    ReadFile,
 
     /// <summary>Nothing: the server has the whole file.</summary>
     Done,
 
     /// <summary>Nothing: five transmissions found no answer.</summary>
-    GaveUp,
+    TimedOut,
 
     /// <summary>Nothing: the server takes so small datagrams that no byte of the file fits in.</summary>
-    NoRoom,
+    BufferTooSmall,
 
     /// <summary>Go on in another way: the server has shown the mark that this sender showed in its start.</summary>
-    PeerIsOrdo,
+    UpgradeToFastMode,
 }
 
 /// <summary>
@@ -45,18 +45,18 @@ internal sealed class ClassicSender
     public const int MaxTransmissions = 5;
 
     /// <summary>The largest datagram of UDP over IPv4; a server that offers more gets no larger ones.</summary>
-    private const int MaxDatagram = 65_507;
+    private const int MaxDatagramSize = 65_507;
 
     /// <summary>Of a data message with the highest number.</summary>
-    private const int MaxDataHeader = 32;
+    private const int MaxDataHeaderSize = 32;
 
     private readonly Peer _server;
     private readonly long _totalSize;
-    private readonly bool _isMarked;
-    private byte[] _datagram = new byte[ClassicCodec.MaxHeader];
-    private int _limit;
+    private readonly bool _supportsFastMode;
+    private byte[] _datagram = new byte[ClassicCodec.MaxHeaderSize];
+    private int _maxDatagramSize;
     private int _headerSize;
-    private int _size;
+    private int _datagramSize;
     private long _sequence;
     private int _transmissions;
     private bool _isStarted;
@@ -66,104 +66,109 @@ internal sealed class ClassicSender
     /// <param name="name">
     /// Its name on the server, at most <c>MaxHeader - MaxAck</c> bytes (<see cref="ClassicCodec"/>).
     /// </param>
-    /// <param name="isMarked">Whether to show that this sender can do more than the classic protocol.</param>
-    public ClassicSender(Peer server, string name, long totalSize, bool isMarked)
+    /// <param name="supportsFastMode">Whether to show that this sender can do more than the classic protocol.</param>
+    public ClassicSender(Peer server, string name, long totalSize, bool supportsFastMode)
     {
-        (_server, _totalSize, _isMarked) = (server, totalSize, isMarked);
-        _size = ClassicCodec.WriteStart(_datagram, new ClassicStart(_sequence, name, totalSize, isMarked));
+        (_server, _totalSize, _supportsFastMode) = (server, totalSize, supportsFastMode);
+        _datagramSize = ClassicCodec.WriteStart(
+            _datagram,
+            new ClassicStartMessage(_sequence, name, totalSize, supportsFastMode)
+        );
     }
 
     /// <summary>When <see cref="Tick"/> is due.</summary>
-    public Instant Deadline { get; private set; } = Instant.Forever;
+    public Instant Deadline { get; private set; } = Instant.DistantFuture;
 
     /// <summary>How many bytes of the file the server has acknowledged.</summary>
-    public long Acknowledged { get; private set; }
+    public long AckedBytes { get; private set; }
 
-    public ReadOnlySpan<byte> Outstanding => _datagram.AsSpan(0, _size);
+    public ReadOnlySpan<byte> PendingDatagram => _datagram.AsSpan(0, _datagramSize);
 
     public bool IsStarted => _isStarted;
 
     /// <summary>Where the next bytes of the file belong.</summary>
-    public Span<byte> Room => _datagram.AsSpan(_headerSize, _size - _headerSize);
+    public Span<byte> PayloadBuffer => _datagram.AsSpan(_headerSize, _datagramSize - _headerSize);
 
-    public SenderStep Begin(Instant now) => Transmit(now);
+    public ClassicSenderAction Begin(Instant now) => Transmit(now);
 
-    /// <summary>The next bytes are in <see cref="Room"/>: sends them.</summary>
-    public SenderStep Filled(Instant now) => Transmit(now);
+    /// <summary>The next bytes are in <see cref="PayloadBuffer"/>: sends them.</summary>
+    public ClassicSenderAction OnPayloadFilled(Instant now) => Transmit(now);
 
     /// <summary>
     /// Takes a datagram; all but the acknowledgement of the outstanding message is ignored, and the wait goes on.
     /// </summary>
-    public SenderStep Receive(Peer from, ReadOnlySpan<byte> datagram)
+    public ClassicSenderAction Receive(Peer from, ReadOnlySpan<byte> datagram)
     {
         if (
             from != _server
-            || Deadline == Instant.Forever
+            || Deadline == Instant.DistantFuture
             || !ClassicCodec.TryReadAck(datagram, out var ack)
-            || ack.Next != _sequence + 1
+            || ack.NextSequence != _sequence + 1
         )
         {
-            return SenderStep.Wait;
+            return ClassicSenderAction.Wait;
         }
 
         if (_isStarted)
         {
-            Acknowledged += _size - _headerSize;
-            return Continue();
+            AckedBytes += _datagramSize - _headerSize;
+            return PrepareNextMessage();
         }
 
-        return ack.BufferSize is { } bufferSize ? Start(bufferSize, ack.IsMarked) : SenderStep.Wait;
+        return ack.BufferSize is { } bufferSize
+            ? HandleStartAck(bufferSize, ack.SupportsFastMode)
+            : ClassicSenderAction.Wait;
     }
 
     /// <summary>The time has come to <see cref="Deadline"/>, or is somewhere before it.</summary>
-    public SenderStep Tick(Instant now)
+    public ClassicSenderAction Tick(Instant now)
     {
         if (now < Deadline)
         {
-            return SenderStep.Wait;
+            return ClassicSenderAction.Wait;
         }
 
-        return _transmissions < MaxTransmissions ? Transmit(now) : End(SenderStep.GaveUp);
+        return _transmissions < MaxTransmissions ? Transmit(now) : End(ClassicSenderAction.TimedOut);
     }
 
-    private SenderStep Transmit(Instant now)
+    private ClassicSenderAction Transmit(Instant now)
     {
         _transmissions++;
         Deadline = now + AckTimeout;
-        return SenderStep.Send;
+        return ClassicSenderAction.Send;
     }
 
-    private SenderStep Start(long bufferSize, bool peerIsMarked)
+    private ClassicSenderAction HandleStartAck(long bufferSize, bool peerSupportsFastMode)
     {
-        if (_isMarked && peerIsMarked)
+        if (_supportsFastMode && peerSupportsFastMode)
         {
-            return End(SenderStep.PeerIsOrdo);
+            return End(ClassicSenderAction.UpgradeToFastMode);
         }
 
         _isStarted = true;
-        _datagram = new byte[Math.Max(MaxDataHeader, Math.Min(bufferSize, MaxDatagram))];
-        _limit = (int)Math.Min(bufferSize, MaxDatagram);
-        return Continue();
+        _datagram = new byte[Math.Max(MaxDataHeaderSize, Math.Min(bufferSize, MaxDatagramSize))];
+        _maxDatagramSize = (int)Math.Min(bufferSize, MaxDatagramSize);
+        return PrepareNextMessage();
     }
 
-    private SenderStep Continue()
+    private ClassicSenderAction PrepareNextMessage()
     {
-        if (Acknowledged == _totalSize)
+        if (AckedBytes == _totalSize)
         {
-            return End(SenderStep.Done);
+            return End(ClassicSenderAction.Done);
         }
 
         _sequence++;
         _transmissions = 0;
         _headerSize = ClassicCodec.WriteDataHeader(_datagram, _sequence);
-        _size = (int)Math.Min(_limit, _headerSize + _totalSize - Acknowledged);
-        Deadline = Instant.Forever;
-        return _size > _headerSize ? SenderStep.Read : End(SenderStep.NoRoom);
+        _datagramSize = (int)Math.Min(_maxDatagramSize, _headerSize + _totalSize - AckedBytes);
+        Deadline = Instant.DistantFuture;
+        return _datagramSize > _headerSize ? ClassicSenderAction.ReadFile : End(ClassicSenderAction.BufferTooSmall);
     }
 
-    private SenderStep End(SenderStep step)
+    private ClassicSenderAction End(ClassicSenderAction action)
     {
-        Deadline = Instant.Forever;
-        return step;
+        Deadline = Instant.DistantFuture;
+        return action;
     }
 }

@@ -23,11 +23,17 @@ internal readonly record struct SentPacket(
 );
 
 /// <summary>A packet to be sent now.</summary>
-/// <param name="Number">Its number, which no other packet has: what is sent again is a new packet.</param>
-/// <param name="Floor">The receiver may forget packets below this number.</param>
+/// <param name="PacketNumber">Its number, which no other packet has: what is sent again is a new packet.</param>
+/// <param name="LeastUnacked">The receiver may forget packets below this number.</param>
 /// <param name="Offset">The place of its piece in the stream.</param>
-/// <param name="WantsAck">Whether the receiver is to answer at once.</param>
-internal readonly record struct Segment(long Number, long Floor, long Offset, int Size, bool WantsAck);
+/// <param name="AckImmediately">Whether the receiver is to answer at once.</param>
+internal readonly record struct OutgoingPacket(
+    long PacketNumber,
+    long LeastUnacked,
+    long Offset,
+    int Size,
+    bool AckImmediately
+);
 
 /// <summary>The sending end of a stream, as a machine: which piece leaves when, and which leaves again.</summary>
 /// <remarks>
@@ -40,364 +46,396 @@ internal sealed class StreamSender
     /// <summary>
     /// How many packets taken for lost stay in the window: a late acknowledgement shows how much the path reorders.
     /// </summary>
-    private const int LostMemory = 2048;
+    private const int MaxTrackedLostPackets = 2048;
 
     /// <summary>Each unanswered probe doubles the wait for the next, this often at most.</summary>
-    private const int MaxBackoff = 5;
+    private const int MaxPtoCount = 5;
 
-    private static readonly TimeSpan MaxTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan MaxProbeTimeout = TimeSpan.FromSeconds(2);
 
     /// <summary>
     /// How often to ask for news when nothing is on the way: an acknowledgement that gave more room may be lost.
     /// </summary>
-    private static readonly TimeSpan AskInterval = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan PingInterval = TimeSpan.FromMilliseconds(250);
 
     /// <summary>
     /// How far what leaves may fall behind its pace and still catch up: timers and threads wake up late.
     /// </summary>
-    private static readonly TimeSpan CatchUp = TimeSpan.FromMilliseconds(2);
+    private static readonly TimeSpan MaxPacingLag = TimeSpan.FromMilliseconds(2);
 
-    private readonly SentPacket[] _packets = new SentPacket[PacketNumbers.Capacity];
-    private readonly PacketNumbers _unacknowledged = new();
-    private readonly PacketNumbers _onTheWay = new();
-    private readonly Queue<(long Offset, int Size)> _again = new();
-    private readonly DeliveryRate _delivery = new();
-    private readonly RoundTrip _roundTrip = new();
-    private readonly Bbr _congestion;
-    private readonly int _datagramRoom;
-    private long _next;
-    private long _floor;
-    private long _firstOnTheWay;
-    private long _largestAcknowledged = -1;
-    private long _inFlight;
-    private long _lost;
-    private long _unsent;
-    private long _written;
-    private long _credit;
-    private long _reorderUs;
-    private int _probes;
-    private int _backoff;
-    private bool _owes;
-    private Instant _pace = Instant.Never;
-    private Instant _lossAt = Instant.Forever;
-    private Instant _timeoutAt = Instant.Forever;
-    private Instant _askAt;
+    private readonly SentPacket[] _sentPackets = new SentPacket[PacketNumberSet.Capacity];
+    private readonly PacketNumberSet _unackedPackets = new();
+    private readonly PacketNumberSet _inFlightPackets = new();
+    private readonly Queue<(long Offset, int Size)> _retransmitQueue = new();
+    private readonly DeliveryRateEstimator _deliveryRate = new();
+    private readonly RttEstimator _rtt = new();
+    private readonly BbrCongestionControl _congestion;
+    private readonly int _maxPayloadSize;
+    private long _nextPacketNumber;
+    private long _leastUnacked;
+    private long _firstInFlight;
+    private long _largestAcked = -1;
+    private long _bytesInFlight;
+    private long _lostBytes;
+    private long _sendOffset;
+    private long _writeOffset;
+    private long _maxData;
+    private long _reorderWindowUs;
+    private int _pendingProbes;
+    private int _ptoCount;
+    private bool _isPingPending;
+    private Instant _nextSendAt = Instant.DistantPast;
+    private Instant _lossTime = Instant.DistantFuture;
+    private Instant _probeTimeoutAt = Instant.DistantFuture;
+    private Instant _pingAt;
 
     /// <summary>Begins a stream at offset 0.</summary>
-    /// <param name="datagramRoom">How many bytes of the stream a datagram takes.</param>
-    /// <param name="credit">How far the stream may go at first.</param>
-    public StreamSender(int datagramRoom, long credit, SeededRandom random, Instant now)
+    /// <param name="maxPayloadSize">How many bytes of the stream a datagram takes.</param>
+    /// <param name="maxData">How far the stream may go at first.</param>
+    public StreamSender(int maxPayloadSize, long maxData, SeededRandom random, Instant now)
     {
-        (_datagramRoom, _credit) = (datagramRoom, credit);
-        _congestion = new Bbr(datagramRoom, random);
-        (_askAt, Heard) = (now + AskInterval, now);
+        (_maxPayloadSize, _maxData) = (maxPayloadSize, maxData);
+        _congestion = new BbrCongestionControl(maxPayloadSize, random);
+        (_pingAt, LastReceivedAt) = (now + PingInterval, now);
     }
 
     /// <summary>The other side has the stream up to here, without a gap.</summary>
-    public long Contiguous { get; private set; }
+    public long ContiguousOffset { get; private set; }
 
     /// <summary>When the other side was last heard of.</summary>
-    public Instant Heard { get; private set; }
+    public Instant LastReceivedAt { get; private set; }
 
     /// <summary>How many bytes were sent again.</summary>
-    public long SentAgain { get; private set; }
+    public long RetransmittedBytes { get; private set; }
 
-    public long PacketsSent => _next;
+    public long PacketsSent => _nextPacketNumber;
 
     /// <summary>The smoothed round trip, in microseconds.</summary>
-    public long RoundTripUs => _roundTrip.SmoothedUs;
+    public long SmoothedRttUs => _rtt.SmoothedRttUs;
 
-    public TimeSpan AnswerTime => TimeSpan.FromMicroseconds(_roundTrip.TimeoutUs);
+    public TimeSpan ProbeTimeout => TimeSpan.FromMicroseconds(_rtt.ProbeTimeoutUs);
 
     /// <summary>The congestion control, for those who watch.</summary>
-    public Bbr Congestion => _congestion;
+    public BbrCongestionControl CongestionControl => _congestion;
 
     /// <summary>
-    /// When <see cref="Tick"/> or <see cref="TryNext"/> has something to do, if nothing else happens before.
+    /// When <see cref="Tick"/> or <see cref="TryGetNextPacket"/> has something to do, if nothing else happens before.
     /// </summary>
     public Instant Deadline
     {
         get
         {
-            var timer = Instant.Min(_lossAt, TimerAt);
-            return HasWork && HasNumber && HasRoom(_datagramRoom) ? Instant.Min(timer, _pace) : timer;
+            var timer = Instant.Min(_lossTime, ProbeOrPingDeadline);
+            return HasDataToSend && HasFreePacketNumber && FitsInCongestionWindow(_maxPayloadSize)
+                ? Instant.Min(timer, _nextSendAt)
+                : timer;
         }
     }
 
     /// <summary>
     /// When to end a silence: what is on the way is not answered, or nothing is on the way and nothing can leave.
     /// </summary>
-    private Instant TimerAt =>
-        _inFlight > 0 ? _timeoutAt
-        : HasWork && HasNumber ? Instant.Forever
-        : _askAt;
+    private Instant ProbeOrPingDeadline =>
+        _bytesInFlight > 0 ? _probeTimeoutAt
+        : HasDataToSend && HasFreePacketNumber ? Instant.DistantFuture
+        : _pingAt;
 
-    private bool HasNumber => _next - _floor < PacketNumbers.Usable;
+    private bool HasFreePacketNumber => _nextPacketNumber - _leastUnacked < PacketNumberSet.UsableCapacity;
 
-    private bool HasWork => _again.Count > 0 || _unsent < Math.Min(_written, _credit);
+    private bool HasDataToSend => _retransmitQueue.Count > 0 || _sendOffset < Math.Min(_writeOffset, _maxData);
 
-    public void Write(long end) => _written = end;
+    public void SetWriteOffset(long end) => _writeOffset = end;
 
     /// <summary>Has a packet leave even without a piece of the stream, to tell which replies were taken.</summary>
-    public void Tell() => _owes = true;
+    public void RequestPing() => _isPingPending = true;
 
     /// <summary>Takes in an acknowledgement.</summary>
     /// <returns>False when it speaks of what was never sent, so that it is none.</returns>
-    public bool Receive(in AckFrame ack, Instant now)
+    public bool OnAckReceived(in AckFrame ack, Instant now)
     {
-        if (ack.Largest >= _next || ack.Contiguous > _unsent)
+        if (ack.LargestAcked >= _nextPacketNumber || ack.ContiguousOffset > _sendOffset)
         {
             return false;
         }
 
-        Heard = now;
-        Contiguous = Math.Max(Contiguous, ack.Contiguous);
-        _credit = Math.Max(_credit, ack.Credit);
-        var before = _largestAcknowledged;
-        AcknowledgeAll(ack, now);
-        if (_largestAcknowledged > before)
+        LastReceivedAt = now;
+        ContiguousOffset = Math.Max(ContiguousOffset, ack.ContiguousOffset);
+        _maxData = Math.Max(_maxData, ack.MaxData);
+        var previousLargestAcked = _largestAcked;
+        DetectAndRemoveAckedPackets(ack, now);
+        if (_largestAcked > previousLargestAcked)
         {
-            var packet = _packets[_largestAcknowledged % PacketNumbers.Capacity];
-            _roundTrip.Add(Math.Max(1, (now.Microseconds - packet.SentAt.Microseconds) - Math.Max(0, ack.DelayUs)));
+            var packet = _sentPackets[_largestAcked % PacketNumberSet.Capacity];
+            _rtt.AddSample(Math.Max(1, (now.Microseconds - packet.SentAt.Microseconds) - Math.Max(0, ack.AckDelayUs)));
         }
 
-        FindLost(now);
-        var sample = _delivery.Take(_lost, _congestion.MinRttUs, now);
-        if (sample.Acked > 0)
+        DetectLostPackets(now);
+        var sample = _deliveryRate.GenerateRateSample(_lostBytes, _congestion.MinRttUs, now);
+        if (sample.AckedBytes > 0)
         {
-            _congestion.Acknowledge(sample, _inFlight, now);
-            (_backoff, _probes, _lost) = (0, 0, 0);
-            ArmTimeout(now);
+            _congestion.OnAck(sample, _bytesInFlight, now);
+            (_ptoCount, _pendingProbes, _lostBytes) = (0, 0, 0);
+            SetProbeTimer(now);
         }
 
-        MoveFloor();
+        AdvanceLeastUnacked();
         return true;
     }
 
     public void Tick(Instant now)
     {
-        if (now >= _lossAt)
+        if (now >= _lossTime)
         {
-            FindLost(now);
-            MoveFloor();
+            DetectLostPackets(now);
+            AdvanceLeastUnacked();
         }
 
-        if (now < TimerAt)
+        if (now < ProbeOrPingDeadline)
         {
             return;
         }
 
-        if (_inFlight > 0)
+        if (_bytesInFlight > 0)
         {
-            _probes = 2;
-            _backoff = Math.Min(_backoff + 1, MaxBackoff);
-            ArmTimeout(now);
+            _pendingProbes = 2;
+            _ptoCount = Math.Min(_ptoCount + 1, MaxPtoCount);
+            SetProbeTimer(now);
         }
         else
         {
-            _owes = true;
+            _isPingPending = true;
         }
 
-        if (!HasNumber)
+        if (!HasFreePacketNumber)
         {
-            LoseAll();
+            DeclareAllPacketsLost();
         }
     }
 
     /// <summary>The next packet to send, if one may leave now.</summary>
-    public bool TryNext(Instant now, out Segment segment)
+    public bool TryGetNextPacket(Instant now, out OutgoingPacket packet)
     {
-        segment = default;
-        if (!HasNumber)
+        packet = default;
+        if (!HasFreePacketNumber)
         {
             return false;
         }
 
-        if (_probes > 0)
+        if (_pendingProbes > 0)
         {
-            _probes--;
-            SendOldestAgain();
-            return Leave(Piece(), now, out segment);
+            _pendingProbes--;
+            RetransmitOldest();
+            return SendPacket(NextRangeToSend(), now, out packet);
         }
 
-        if (_owes && !HasWork)
+        if (_isPingPending && !HasDataToSend)
         {
-            return Leave((_unsent, 0), now, out segment);
+            return SendPacket((_sendOffset, 0), now, out packet);
         }
 
-        if (!HasWork)
+        if (!HasDataToSend)
         {
-            _delivery.RunDry(_inFlight);
+            _deliveryRate.MarkAppLimited(_bytesInFlight);
             return false;
         }
 
-        return _pace <= now && HasRoom(_datagramRoom) && Leave(Piece(), now, out segment);
+        return _nextSendAt <= now
+            && FitsInCongestionWindow(_maxPayloadSize)
+            && SendPacket(NextRangeToSend(), now, out packet);
     }
 
-    private bool HasRoom(int size) => _inFlight + size <= _congestion.Window;
+    private bool FitsInCongestionWindow(int size) => _bytesInFlight + size <= _congestion.CongestionWindow;
 
     /// <summary>What leaves next: first what leaves again. Nothing of the stream when there is none.</summary>
-    private (long Offset, int Size) Piece()
+    private (long Offset, int Size) NextRangeToSend()
     {
-        while (_again.TryDequeue(out var lost))
+        while (_retransmitQueue.TryDequeue(out var lostRange))
         {
-            if (lost.Offset + lost.Size > Contiguous)
+            if (lostRange.Offset + lostRange.Size > ContiguousOffset)
             {
-                var from = Math.Max(lost.Offset, Contiguous);
-                var rest = (int)(lost.Offset + lost.Size - from);
-                SentAgain += rest;
-                return (from, rest);
+                var from = Math.Max(lostRange.Offset, ContiguousOffset);
+                var remaining = (int)(lostRange.Offset + lostRange.Size - from);
+                RetransmittedBytes += remaining;
+                return (from, remaining);
             }
         }
 
-        var size = (int)Math.Clamp(Math.Min(_written, _credit) - _unsent, 0, _datagramRoom);
-        _unsent += size;
-        return (_unsent - size, size);
+        var size = (int)Math.Clamp(Math.Min(_writeOffset, _maxData) - _sendOffset, 0, _maxPayloadSize);
+        _sendOffset += size;
+        return (_sendOffset - size, size);
     }
 
-    private bool Leave((long Offset, int Size) piece, Instant now, out Segment segment)
+    private bool SendPacket((long Offset, int Size) range, Instant now, out OutgoingPacket packet)
     {
-        _owes = false;
-        var number = _next++;
-        if (_inFlight == 0)
+        _isPingPending = false;
+        var number = _nextPacketNumber++;
+        if (_bytesInFlight == 0)
         {
-            ArmTimeout(now);
+            SetProbeTimer(now);
         }
 
-        _packets[number % PacketNumbers.Capacity] = _delivery.Send(piece.Offset, piece.Size, _inFlight, now);
-        _unacknowledged.Add(number);
-        _onTheWay.Add(number);
-        _inFlight += piece.Size;
-        _askAt = now + AskInterval;
-        Pace(piece.Size, now);
-        segment = new Segment(number, _floor, piece.Offset, piece.Size, WantsAck: !HasWork || !HasRoom(_datagramRoom));
+        _sentPackets[number % PacketNumberSet.Capacity] = _deliveryRate.OnPacketSent(
+            range.Offset,
+            range.Size,
+            _bytesInFlight,
+            now
+        );
+        _unackedPackets.Add(number);
+        _inFlightPackets.Add(number);
+        _bytesInFlight += range.Size;
+        _pingAt = now + PingInterval;
+        UpdateNextSendTime(range.Size, now);
+        packet = new OutgoingPacket(
+            number,
+            _leastUnacked,
+            range.Offset,
+            range.Size,
+            AckImmediately: !HasDataToSend || !FitsInCongestionWindow(_maxPayloadSize)
+        );
         return true;
     }
 
-    private void Pace(int size, Instant now)
+    private void UpdateNextSendTime(int size, Instant now)
     {
         if (_congestion.PacingRate > 0)
         {
-            _pace = Instant.Max(_pace, now + -CatchUp) + TimeSpan.FromMicroseconds(size / _congestion.PacingRate);
+            _nextSendAt =
+                Instant.Max(_nextSendAt, now + -MaxPacingLag)
+                + TimeSpan.FromMicroseconds(size / _congestion.PacingRate);
         }
     }
 
-    private void ArmTimeout(Instant now) =>
-        _timeoutAt = now + Min(TimeSpan.FromMicroseconds(_roundTrip.TimeoutUs << _backoff), MaxTimeout);
+    private void SetProbeTimer(Instant now) =>
+        _probeTimeoutAt = now + Min(TimeSpan.FromMicroseconds(_rtt.ProbeTimeoutUs << _ptoCount), MaxProbeTimeout);
 
     private static TimeSpan Min(TimeSpan a, TimeSpan b) => a < b ? a : b;
 
-    private void AcknowledgeAll(in AckFrame ack, Instant now)
+    private void DetectAndRemoveAckedPackets(in AckFrame ack, Instant now)
     {
-        for (var i = 0; i < ack.Arrived.Length / sizeof(ulong); i++)
+        for (var i = 0; i < ack.ReceivedBitmap.Length / sizeof(ulong); i++)
         {
-            var first = ack.Base + (i * PacketNumbers.WordBits);
-            if (first + PacketNumbers.WordBits <= _floor || first >= _next)
+            var first = ack.BitmapBase + (i * PacketNumberSet.BitsPerWord);
+            if (first + PacketNumberSet.BitsPerWord <= _leastUnacked || first >= _nextPacketNumber)
             {
                 continue;
             }
 
-            for (var news = ack.Word(i) & _unacknowledged.Word(first); news != 0; news &= news - 1)
+            for (
+                var newlyAcked = ack.GetBitmapWord(i) & _unackedPackets.GetWord(first);
+                newlyAcked != 0;
+                newlyAcked &= newlyAcked - 1
+            )
             {
-                Acknowledge(first + BitOperations.TrailingZeroCount(news), now);
+                OnPacketAcked(first + BitOperations.TrailingZeroCount(newlyAcked), now);
             }
         }
     }
 
-    private void Acknowledge(long number, Instant now)
+    private void OnPacketAcked(long number, Instant now)
     {
-        ref var packet = ref _packets[number % PacketNumbers.Capacity];
-        _unacknowledged.Remove(number);
-        if (_onTheWay.Contains(number))
+        ref var packet = ref _sentPackets[number % PacketNumberSet.Capacity];
+        _unackedPackets.Remove(number);
+        if (_inFlightPackets.Contains(number))
         {
-            _onTheWay.Remove(number);
-            _inFlight -= packet.Size;
+            _inFlightPackets.Remove(number);
+            _bytesInFlight -= packet.Size;
         }
         else
         {
             // It was late, not lost: what is taken for lost must be later than that from now on.
-            var late = now.Microseconds - packet.SentAt.Microseconds - _roundTrip.SmoothedUs;
-            _reorderUs = Math.Clamp(late + (late / 4), _reorderUs, Math.Max(_reorderUs, 2 * _roundTrip.SmoothedUs));
+            var latenessUs = now.Microseconds - packet.SentAt.Microseconds - _rtt.SmoothedRttUs;
+            _reorderWindowUs = Math.Clamp(
+                latenessUs + (latenessUs / 4),
+                _reorderWindowUs,
+                Math.Max(_reorderWindowUs, 2 * _rtt.SmoothedRttUs)
+            );
         }
 
-        _largestAcknowledged = Math.Max(_largestAcknowledged, number);
-        _delivery.Acknowledge(packet, now);
+        _largestAcked = Math.Max(_largestAcked, number);
+        _deliveryRate.OnPacketAcked(packet, now);
     }
 
     /// <summary>
     /// Takes packets for lost that were sent before one that has arrived, and have had the time to arrive themselves.
     /// </summary>
-    private void FindLost(Instant now)
+    private void DetectLostPackets(Instant now)
     {
-        _lossAt = Instant.Forever;
-        var wait = TimeSpan.FromMicroseconds(
-            Math.Max(_roundTrip.SmoothedUs, _roundTrip.LatestUs) + Math.Max(_reorderUs, _congestion.MinRttUs / 4)
+        _lossTime = Instant.DistantFuture;
+        var lossDelay = TimeSpan.FromMicroseconds(
+            Math.Max(_rtt.SmoothedRttUs, _rtt.LatestRttUs) + Math.Max(_reorderWindowUs, _congestion.MinRttUs / 4)
         );
         for (
-            var number = _firstOnTheWay;
-            (number = _onTheWay.First(number, _largestAcknowledged)) < _largestAcknowledged;
+            var number = _firstInFlight;
+            (number = _inFlightPackets.FindFirst(number, _largestAcked)) < _largestAcked;
             number++
         )
         {
-            var packet = _packets[number % PacketNumbers.Capacity];
-            if (packet.SentAt + wait > now)
+            var packet = _sentPackets[number % PacketNumberSet.Capacity];
+            if (packet.SentAt + lossDelay > now)
             {
-                _lossAt = packet.SentAt + wait;
+                _lossTime = packet.SentAt + lossDelay;
                 break;
             }
 
-            Lose(number);
+            OnPacketLost(number);
         }
 
-        _firstOnTheWay = _onTheWay.First(_firstOnTheWay, _next);
+        _firstInFlight = _inFlightPackets.FindFirst(_firstInFlight, _nextPacketNumber);
     }
 
-    private void Lose(long number)
+    private void OnPacketLost(long number)
     {
-        var packet = _packets[number % PacketNumbers.Capacity];
-        _onTheWay.Remove(number);
-        _inFlight -= packet.Size;
-        _lost += packet.Size;
+        var packet = _sentPackets[number % PacketNumberSet.Capacity];
+        _inFlightPackets.Remove(number);
+        _bytesInFlight -= packet.Size;
+        _lostBytes += packet.Size;
         if (packet.Size > 0)
         {
-            _again.Enqueue((packet.Offset, packet.Size));
+            _retransmitQueue.Enqueue((packet.Offset, packet.Size));
         }
     }
 
     /// <summary>
     /// Nothing was heard for long: the oldest piece leaves again, and its answer tells of all others.
     /// </summary>
-    private void SendOldestAgain()
+    private void RetransmitOldest()
     {
-        var oldest = _onTheWay.First(_firstOnTheWay, _next);
-        if (_again.Count == 0 && oldest < _next)
+        var oldest = _inFlightPackets.FindFirst(_firstInFlight, _nextPacketNumber);
+        if (_retransmitQueue.Count == 0 && oldest < _nextPacketNumber)
         {
-            Lose(oldest);
+            OnPacketLost(oldest);
         }
     }
 
     /// <summary>
     /// Begins the window anew when all its numbers are used and nothing is heard: nothing could leave otherwise.
     /// </summary>
-    private void LoseAll()
+    private void DeclareAllPacketsLost()
     {
-        for (var number = _firstOnTheWay; (number = _onTheWay.First(number, _next)) < _next; number++)
+        for (
+            var number = _firstInFlight;
+            (number = _inFlightPackets.FindFirst(number, _nextPacketNumber)) < _nextPacketNumber;
+            number++
+        )
         {
-            Lose(number);
+            OnPacketLost(number);
         }
 
-        _unacknowledged.RemoveRange(_floor, _next);
-        (_floor, _firstOnTheWay, _lossAt) = (_next, _next, Instant.Forever);
+        _unackedPackets.RemoveRange(_leastUnacked, _nextPacketNumber);
+        (_leastUnacked, _firstInFlight, _lossTime) = (_nextPacketNumber, _nextPacketNumber, Instant.DistantFuture);
     }
 
-    private void MoveFloor()
+    private void AdvanceLeastUnacked()
     {
-        _firstOnTheWay = _onTheWay.First(_firstOnTheWay, _next);
-        var floor = Math.Min(
-            _firstOnTheWay,
-            Math.Max(_unacknowledged.First(_floor, _next), _firstOnTheWay - LostMemory)
+        _firstInFlight = _inFlightPackets.FindFirst(_firstInFlight, _nextPacketNumber);
+        var leastUnacked = Math.Min(
+            _firstInFlight,
+            Math.Max(
+                _unackedPackets.FindFirst(_leastUnacked, _nextPacketNumber),
+                _firstInFlight - MaxTrackedLostPackets
+            )
         );
-        _unacknowledged.RemoveRange(_floor, floor);
-        _floor = floor;
+        _unackedPackets.RemoveRange(_leastUnacked, leastUnacked);
+        _leastUnacked = leastUnacked;
     }
 }

@@ -9,35 +9,35 @@ namespace Ordo.Transfer.Core.Wire;
 internal ref struct AckFrame
 {
     /// <summary>The highest packet number that has arrived.</summary>
-    public long Largest { get; set; }
+    public long LargestAcked { get; set; }
 
     /// <summary>How long the acknowledgement of it was held back, in microseconds.</summary>
-    public long DelayUs { get; set; }
+    public long AckDelayUs { get; set; }
 
     /// <summary>The stream is there up to this offset, without a gap.</summary>
-    public long Contiguous { get; set; }
+    public long ContiguousOffset { get; set; }
 
     /// <summary>The stream may go up to this offset.</summary>
-    public long Credit { get; set; }
+    public long MaxData { get; set; }
 
-    /// <summary>The packet number of the first bit, a multiple of <see cref="PacketNumbers.WordBits"/>.</summary>
-    public long Base { get; set; }
+    /// <summary>The packet number of the first bit, a multiple of <see cref="PacketNumberSet.BitsPerWord"/>.</summary>
+    public long BitmapBase { get; set; }
 
     /// <summary>
-    /// One bit for each packet from <see cref="Base"/>, 1 if it has arrived; whole words of 8 bytes, little-endian.
+    /// One bit for each packet from <see cref="BitmapBase"/>, 1 if it has arrived; whole words of 8 bytes, little-endian.
     /// </summary>
-    public ReadOnlySpan<byte> Arrived { get; set; }
+    public ReadOnlySpan<byte> ReceivedBitmap { get; set; }
 
     /// <summary>The place of the first of <see cref="Replies"/> among all replies.</summary>
-    public long FirstReply { get; set; }
+    public long FirstReplyIndex { get; set; }
 
     /// <summary>Replies, each with its length before it.</summary>
     public ReadOnlySpan<byte> Replies { get; set; }
 
     /// <summary>The bits of 64 packets.</summary>
-    /// <param name="index">Which word of <see cref="Arrived"/>, from 0.</param>
-    public readonly ulong Word(int index) =>
-        BinaryPrimitives.ReadUInt64LittleEndian(Arrived[(index * sizeof(ulong))..]);
+    /// <param name="index">Which word of <see cref="ReceivedBitmap"/>, from 0.</param>
+    public readonly ulong GetBitmapWord(int index) =>
+        BinaryPrimitives.ReadUInt64LittleEndian(ReceivedBitmap[(index * sizeof(ulong))..]);
 
     /// <summary>Reads a frame from a whole payload.</summary>
     /// <returns>False when it is none.</returns>
@@ -46,37 +46,39 @@ internal ref struct AckFrame
         var reader = new ByteReader(payload);
         frame = new AckFrame
         {
-            Largest = (long)reader.Var(),
-            DelayUs = (long)reader.Var(),
-            Contiguous = (long)reader.Var(),
-            Credit = (long)reader.Var(),
-            Base = (long)reader.Var(),
-            Arrived = reader.Raw(reader.Count(PacketNumbers.Capacity / PacketNumbers.WordBits) * sizeof(ulong)),
-            FirstReply = (long)reader.Var(),
+            LargestAcked = (long)reader.ReadVarUInt64(),
+            AckDelayUs = (long)reader.ReadVarUInt64(),
+            ContiguousOffset = (long)reader.ReadVarUInt64(),
+            MaxData = (long)reader.ReadVarUInt64(),
+            BitmapBase = (long)reader.ReadVarUInt64(),
+            ReceivedBitmap = reader.ReadBytes(
+                reader.ReadBoundedInt32(PacketNumberSet.Capacity / PacketNumberSet.BitsPerWord) * sizeof(ulong)
+            ),
+            FirstReplyIndex = (long)reader.ReadVarUInt64(),
         };
-        frame.Replies = reader.Raw(reader.Remaining);
-        return !reader.Failed && frame.IsSane;
+        frame.Replies = reader.ReadBytes(reader.Remaining);
+        return !reader.HasFailed && frame.IsValid;
     }
 
     public readonly void Write(ByteWriter writer)
     {
-        writer.Var((ulong)Largest);
-        writer.Var((ulong)DelayUs);
-        writer.Var((ulong)Contiguous);
-        writer.Var((ulong)Credit);
-        writer.Var((ulong)Base);
-        writer.Var((ulong)(Arrived.Length / sizeof(ulong)));
-        writer.Raw(Arrived);
-        writer.Var((ulong)FirstReply);
-        writer.Raw(Replies);
+        writer.WriteVarUInt64((ulong)LargestAcked);
+        writer.WriteVarUInt64((ulong)AckDelayUs);
+        writer.WriteVarUInt64((ulong)ContiguousOffset);
+        writer.WriteVarUInt64((ulong)MaxData);
+        writer.WriteVarUInt64((ulong)BitmapBase);
+        writer.WriteVarUInt64((ulong)(ReceivedBitmap.Length / sizeof(ulong)));
+        writer.WriteBytes(ReceivedBitmap);
+        writer.WriteVarUInt64((ulong)FirstReplyIndex);
+        writer.WriteBytes(Replies);
     }
 
-    private readonly bool IsSane =>
-        Largest >= 0
-        && DelayUs >= 0
-        && Contiguous >= 0
-        && Credit >= Contiguous
-        && Base >= 0
-        && Base % PacketNumbers.WordBits == 0
-        && FirstReply >= 0;
+    private readonly bool IsValid =>
+        LargestAcked >= 0
+        && AckDelayUs >= 0
+        && ContiguousOffset >= 0
+        && MaxData >= ContiguousOffset
+        && BitmapBase >= 0
+        && BitmapBase % PacketNumberSet.BitsPerWord == 0
+        && FirstReplyIndex >= 0;
 }

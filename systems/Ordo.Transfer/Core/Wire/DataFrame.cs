@@ -5,36 +5,41 @@ namespace Ordo.Transfer.Core.Wire;
 /// <summary>
 /// A piece of the stream; an empty one only asks for an acknowledgement, or tells what the sender has taken.
 /// </summary>
-/// <param name="Floor">The receiver may forget packets below this number.</param>
-/// <param name="RepliesTaken">How many replies the sender has taken.</param>
-/// <param name="WantsAck">Whether the receiver is to answer at once, since the sender waits.</param>
+/// <param name="LeastUnacked">The receiver may forget packets below this number.</param>
+/// <param name="AckedReplyCount">How many replies the sender has taken.</param>
+/// <param name="AckImmediately">Whether the receiver is to answer at once, since the sender waits.</param>
 /// <param name="Offset">The place of the piece in the stream.</param>
-internal readonly record struct DataFrame(long Floor, long RepliesTaken, bool WantsAck, long Offset)
+internal readonly record struct DataFrame(long LeastUnacked, long AckedReplyCount, bool AckImmediately, long Offset)
 {
     /// <summary>The longest head: one byte, and three numbers of at most 10 bytes.</summary>
-    public const int MaxHead = 1 + (3 * 10);
+    public const int MaxHeaderSize = 1 + (3 * 10);
 
     /// <summary>Reads the head of a frame.</summary>
     /// <returns>False when it is none.</returns>
-    public static bool TryRead(ReadOnlySpan<byte> payload, out DataFrame frame, out ReadOnlySpan<byte> piece)
+    public static bool TryRead(ReadOnlySpan<byte> payload, out DataFrame frame, out ReadOnlySpan<byte> data)
     {
         var reader = new ByteReader(payload);
-        var wantsAck = reader.Bool();
-        frame = new DataFrame((long)reader.Var(), (long)reader.Var(), wantsAck, (long)reader.Var());
-        piece = reader.Raw(reader.Remaining);
-        return !reader.Failed
-            && frame.Floor >= 0
-            && frame.RepliesTaken >= 0
+        var ackImmediately = reader.ReadBool();
+        frame = new DataFrame(
+            (long)reader.ReadVarUInt64(),
+            (long)reader.ReadVarUInt64(),
+            ackImmediately,
+            (long)reader.ReadVarUInt64()
+        );
+        data = reader.ReadBytes(reader.Remaining);
+        return !reader.HasFailed
+            && frame.LeastUnacked >= 0
+            && frame.AckedReplyCount >= 0
             && frame.Offset >= 0
-            && frame.Offset <= long.MaxValue - piece.Length;
+            && frame.Offset <= long.MaxValue - data.Length;
     }
 
     /// <summary>Writes the head; the piece goes behind it.</summary>
     public void Write(ByteWriter writer)
     {
-        writer.Bool(WantsAck);
-        writer.Var((ulong)Floor);
-        writer.Var((ulong)RepliesTaken);
-        writer.Var((ulong)Offset);
+        writer.WriteBool(AckImmediately);
+        writer.WriteVarUInt64((ulong)LeastUnacked);
+        writer.WriteVarUInt64((ulong)AckedReplyCount);
+        writer.WriteVarUInt64((ulong)Offset);
     }
 }

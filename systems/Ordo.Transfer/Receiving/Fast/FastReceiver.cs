@@ -16,49 +16,49 @@ namespace Ordo.Transfer.Receiving.Fast;
 internal sealed class FastReceiver : IDisposable
 {
     /// <summary>A sender that is there asks for news four times a second.</summary>
-    private static readonly TimeSpan FollowedAfter = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan SupersededTimeout = TimeSpan.FromSeconds(2);
 
-    private static readonly TimeSpan Linger = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan LingerTime = TimeSpan.FromSeconds(5);
 
     /// <summary>
     /// How often to look whether the threads of ended sessions have ended, too: their memory is free for others then.
     /// </summary>
-    private static readonly TimeSpan ReleaseInterval = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan ReapInterval = TimeSpan.FromMilliseconds(50);
 
     private readonly UdpPort _port;
     private readonly Inbox _inbox;
-    private readonly IReceiverLines _lines;
+    private readonly IReceiverReporter _reporter;
     private readonly FastReceiverOptions _options;
-    private readonly OpenPartials _open = new();
-    private readonly GreetedSenders _greeted = new();
-    private readonly Dictionary<ulong, FastSession> _sessions = [];
-    private readonly Dictionary<(Peer From, Nonce Sender), FastSession> _byGreeting = [];
-    private readonly List<FastSession> _ending = [];
-    private readonly byte[] _room = new byte[UdpPort.MaxDatagram];
-    private Instant _releaseAt = Instant.Forever;
-    private long _lastOrder;
+    private readonly PartialFileLocks _partialLocks = new();
+    private readonly HalfOpenSessions _halfOpen = new();
+    private readonly Dictionary<ulong, FastReceiverSession> _sessions = [];
+    private readonly Dictionary<(Peer From, Nonce SenderNonce), FastReceiverSession> _byNonce = [];
+    private readonly List<FastReceiverSession> _closingSessions = [];
+    private readonly byte[] _decryptBuffer = new byte[UdpPort.MaxDatagramSize];
+    private Instant _nextReapAt = Instant.DistantFuture;
+    private long _lastSequenceNumber;
 
-    public FastReceiver(UdpPort port, Inbox inbox, IReceiverLines lines, FastReceiverOptions options) =>
-        (_port, _inbox, _lines, _options, MemoryLeft) = (port, inbox, lines, options, options.Memory);
+    public FastReceiver(UdpPort port, Inbox inbox, IReceiverReporter reporter, FastReceiverOptions options) =>
+        (_port, _inbox, _reporter, _options, AvailableMemory) = (port, inbox, reporter, options, options.MemoryLimit);
 
     /// <summary>How many sessions there are, greetings included.</summary>
-    public int Sessions => _sessions.Count + _greeted.Count;
+    public int SessionCount => _sessions.Count + _halfOpen.Count;
 
     /// <summary>How many senders are served; those who have only greeted do not count.</summary>
-    public int Served => _sessions.Count;
+    public int EstablishedCount => _sessions.Count;
 
     /// <summary>The memory that no session has.</summary>
-    public long MemoryLeft { get; private set; }
+    public long AvailableMemory { get; private set; }
 
     /// <summary>When <see cref="Tick"/> is due.</summary>
     public Instant Deadline
     {
         get
         {
-            var deadline = Instant.Min(_greeted.Deadline, _releaseAt);
+            var deadline = Instant.Min(_halfOpen.Deadline, _nextReapAt);
             foreach (var session in _sessions.Values)
             {
-                deadline = Instant.Min(deadline, Instant.Min(session.Deadline, EndOf(session)));
+                deadline = Instant.Min(deadline, Instant.Min(session.Deadline, GetExpiryTime(session)));
             }
 
             return deadline;
@@ -68,23 +68,23 @@ internal sealed class FastReceiver : IDisposable
     /// <returns>Whether it goes on with this peer, whose classic session is then forgotten.</returns>
     public bool Receive(Instant now, Peer from, ReadOnlySpan<byte> datagram)
     {
-        if (!Datagram.TryRead(datagram, out var head))
+        if (!DatagramHeader.TryRead(datagram, out var header))
         {
             return false;
         }
 
-        switch (head.Kind)
+        switch (header.Kind)
         {
-            case DatagramKind.Hello:
-                return Greet(now, from, datagram, head);
+            case DatagramKind.Handshake:
+                return HandleHandshake(now, from, datagram, header);
             case DatagramKind.Data:
-                TakeData(now, from, datagram, head);
+                HandleData(now, from, datagram, header);
                 return false;
-            case DatagramKind.Farewell
-                when _sessions.TryGetValue(head.Session, out var leaving)
-                    && leaving.Start.From == from
-                    && leaving.IsFarewell(datagram, head, _room):
-                End(leaving, isSilent: false);
+            case DatagramKind.Close
+                when _sessions.TryGetValue(header.SessionId, out var closing)
+                    && closing.Parameters.Peer == from
+                    && closing.IsValidClose(datagram, header, _decryptBuffer):
+                CloseSession(closing, timedOut: false);
                 return false;
             default:
                 return false;
@@ -93,22 +93,22 @@ internal sealed class FastReceiver : IDisposable
 
     public void Tick(Instant now)
     {
-        _greeted.Expire(now);
-        List<FastSession>? ended = null;
+        _halfOpen.RemoveExpired(now);
+        List<FastReceiverSession>? ended = null;
         foreach (var session in _sessions.Values)
         {
-            session.Turn(now);
-            if (now >= EndOf(session) || IsFollowed(session, now))
+            session.Step(now);
+            if (now >= GetExpiryTime(session) || IsSuperseded(session, now))
             {
                 (ended ??= []).Add(session);
             }
         }
 
-        ended?.ForEach(session => End(session, isSilent: !session.IsAtEnd && !session.IsOver));
-        if (now >= _releaseAt)
+        ended?.ForEach(session => CloseSession(session, timedOut: !session.HasReachedEnd && !session.CanClose));
+        if (now >= _nextReapAt)
         {
-            Release(TimeSpan.Zero);
-            _releaseAt = _ending.Count > 0 ? now + ReleaseInterval : Instant.Forever;
+            ReapClosedSessions(TimeSpan.Zero);
+            _nextReapAt = _closingSessions.Count > 0 ? now + ReapInterval : Instant.DistantFuture;
         }
     }
 
@@ -116,183 +116,200 @@ internal sealed class FastReceiver : IDisposable
     {
         foreach (var session in _sessions.Values.ToList())
         {
-            End(session, isSilent: false);
+            CloseSession(session, timedOut: false);
         }
 
-        Release(_options.StopPatience);
-        if (_ending.Count > 0)
+        ReapClosedSessions(_options.ShutdownTimeout);
+        if (_closingSessions.Count > 0)
         {
-            _lines.Trouble($"the disk is slow: {_ending.Count} transfers that were being written are not waited for.");
+            _reporter.Warn(
+                $"the disk is slow: {_closingSessions.Count} transfers that were being written are not waited for."
+            );
         }
     }
 
-    private bool Greet(Instant now, Peer from, ReadOnlySpan<byte> datagram, Datagram head)
+    private bool HandleHandshake(Instant now, Peer from, ReadOnlySpan<byte> datagram, DatagramHeader header)
     {
-        if (!Hello.TryRead(datagram, out var hello))
+        if (!HandshakeRequest.TryRead(datagram, out var handshake))
         {
             return false;
         }
 
-        var start = _byGreeting.TryGetValue((from, hello.Nonce), out var session)
-            ? session.Start
-            : _greeted.Find(from, hello.Nonce);
-        if (start is null)
+        var parameters = _byNonce.TryGetValue((from, handshake.Nonce), out var session)
+            ? session.Parameters
+            : _halfOpen.Find(from, handshake.Nonce);
+        if (parameters is null)
         {
-            if (Check(datagram, head, hello) is { } refusal)
+            if (ValidateHandshake(datagram, header, handshake) is { } rejection)
             {
                 Span<byte> body = stackalloc byte[Nonce.Size + 1];
-                hello.Nonce.Write(body);
-                body[^1] = (byte)refusal;
-                Answer(DatagramKind.Refuse, 0, from, body);
-                return refusal == Refusal.Busy; // It waits here, and greets again.
+                handshake.Nonce.Write(body);
+                body[^1] = (byte)rejection;
+                SendControlDatagram(DatagramKind.Reject, 0, from, body);
+                return rejection == RejectionReason.Busy; // It waits here, and greets again.
             }
 
-            start = NewStart(now, from, hello.Nonce);
-            _greeted.Add(start);
+            parameters = CreateSessionParameters(now, from, handshake.Nonce);
+            _halfOpen.Add(parameters);
         }
 
-        start.Accept(_port, datagram.Length);
+        parameters.SendAccept(_port, datagram.Length);
         return true;
     }
 
-    private Refusal? Check(ReadOnlySpan<byte> datagram, Datagram head, Hello hello)
+    private RejectionReason? ValidateHandshake(
+        ReadOnlySpan<byte> datagram,
+        DatagramHeader header,
+        HandshakeRequest handshake
+    )
     {
-        if (hello.IsKeyed != (_options.Key is not null))
+        if (handshake.IsEncrypted != (_options.Key is not null))
         {
-            return hello.IsKeyed ? Refusal.OtherKey : Refusal.NeedsKey;
+            return handshake.IsEncrypted ? RejectionReason.KeyMismatch : RejectionReason.KeyRequired;
         }
 
-        using var seal = DatagramSeal.OfHello(_options.Key, hello.Nonce);
-        if (!seal.TryOpen(datagram, Hello.BodyAt, head.Number, _room, out var body))
+        using var cipher = DatagramCipher.ForHandshake(_options.Key, handshake.Nonce);
+        if (
+            !cipher.TryDecrypt(datagram, HandshakeRequest.BodyOffset, header.PacketNumber, _decryptBuffer, out var body)
+        )
         {
-            return Refusal.OtherKey;
+            return RejectionReason.KeyMismatch;
         }
 
-        if (body is not [Hello.Version, ..])
+        if (body is not [HandshakeRequest.ProtocolVersion, ..])
         {
-            return Refusal.Version;
+            return RejectionReason.VersionMismatch;
         }
 
-        return IsFull || Window() < FastReceiverOptions.MinBuffer ? Refusal.Busy : null;
+        return IsFull || ComputeNextWindowSize() < FastReceiverOptions.MinBufferSize ? RejectionReason.Busy : null;
     }
 
-    private FastSessionStart NewStart(Instant now, Peer from, Nonce sender)
+    private FastSessionParameters CreateSessionParameters(Instant now, Peer from, Nonce senderNonce)
     {
         Span<byte> random = stackalloc byte[Nonce.Size + sizeof(ulong)];
         RandomNumberGenerator.Fill(random);
-        return new FastSessionStart
+        return new FastSessionParameters
         {
             Id = BitConverter.ToUInt64(random[Nonce.Size..]),
-            Order = ++_lastOrder,
-            Begun = now,
-            From = from,
-            Sender = sender,
-            Receiver = Nonce.Read(random),
+            SequenceNumber = ++_lastSequenceNumber,
+            CreatedAt = now,
+            Peer = from,
+            SenderNonce = senderNonce,
+            ReceiverNonce = Nonce.Read(random),
             Key = _options.Key,
-            Window = Window(),
+            ReceiveWindow = ComputeNextWindowSize(),
         };
     }
 
-    private void TakeData(Instant now, Peer from, ReadOnlySpan<byte> datagram, Datagram head)
+    private void HandleData(Instant now, Peer from, ReadOnlySpan<byte> datagram, DatagramHeader header)
     {
-        if (_sessions.TryGetValue(head.Session, out var session) && session.Start.From == from)
+        if (_sessions.TryGetValue(header.SessionId, out var session) && session.Parameters.Peer == from)
         {
-            session.Receive(datagram, head, _room, now);
+            session.Receive(datagram, header, _decryptBuffer, now);
         }
-        else if (_greeted.Find(head.Session) is { } start && start.From == from && HasRoomFor(start))
+        else if (
+            _halfOpen.Find(header.SessionId) is { } parameters
+            && parameters.Peer == from
+            && HasCapacityFor(parameters)
+        )
         {
-            if (IsOfSender(start, datagram, head))
+            if (IsAuthentic(parameters, datagram, header))
             {
-                Begin(start, now).Receive(datagram, head, _room, now);
+                EstablishSession(parameters, now).Receive(datagram, header, _decryptBuffer, now);
             }
         }
-        else if (datagram.Length > Datagram.HeadSize)
+        else if (datagram.Length > DatagramHeader.Size)
         {
-            Answer(DatagramKind.Gone, head.Session, from, []);
+            SendControlDatagram(DatagramKind.UnknownSession, header.SessionId, from, []);
         }
     }
 
     /// <summary>
     /// Whether a session may begin in earnest: many may have been greeted before the first of them took its memory.
     /// </summary>
-    private bool HasRoomFor(FastSessionStart start) => !IsFull && start.Window <= MemoryLeft;
+    private bool HasCapacityFor(FastSessionParameters parameters) =>
+        !IsFull && parameters.ReceiveWindow <= AvailableMemory;
 
     /// <summary>
     /// Whether a datagram is of one who has heard the answer to his greeting: he knows its number, and the key if any.
     /// </summary>
-    private bool IsOfSender(FastSessionStart start, ReadOnlySpan<byte> datagram, Datagram head)
+    private bool IsAuthentic(FastSessionParameters parameters, ReadOnlySpan<byte> datagram, DatagramHeader header)
     {
-        using var seal = DatagramSeal.OfSender(start.Key, start.Sender, start.Receiver);
-        return seal.TryOpen(datagram, Datagram.HeadSize, head.Number, _room, out _);
+        using var cipher = DatagramCipher.ForSender(parameters.Key, parameters.SenderNonce, parameters.ReceiverNonce);
+        return cipher.TryDecrypt(datagram, DatagramHeader.Size, header.PacketNumber, _decryptBuffer, out _);
     }
 
-    private FastSession Begin(FastSessionStart start, Instant now)
+    private FastReceiverSession EstablishSession(FastSessionParameters parameters, Instant now)
     {
-        _greeted.Remove(start);
-        var session = new FastSession(_port, _inbox, _open, _lines, start, now);
-        _sessions.Add(start.Id, session);
-        _byGreeting.Add((start.From, start.Sender), session);
-        MemoryLeft -= start.Window;
+        _halfOpen.Remove(parameters);
+        var session = new FastReceiverSession(_port, _inbox, _partialLocks, _reporter, parameters, now);
+        _sessions.Add(parameters.Id, session);
+        _byNonce.Add((parameters.Peer, parameters.SenderNonce), session);
+        AvailableMemory -= parameters.ReceiveWindow;
         return session;
     }
 
     /// <summary>Classic sessions do not count: anybody can begin those in another's name.</summary>
-    private bool IsFull => Served >= _options.MaxSessions;
+    private bool IsFull => EstablishedCount >= _options.MaxSessions;
 
-    private int Window() => FastReceiverOptions.WindowOf(MemoryLeft);
+    private int ComputeNextWindowSize() => FastReceiverOptions.ComputeWindowSize(AvailableMemory);
 
-    private Instant EndOf(FastSession session) =>
-        session.IsOver ? Instant.Never : session.Heard + (session.IsAtEnd ? Linger : _options.Patience);
+    private Instant GetExpiryTime(FastReceiverSession session) =>
+        session.CanClose
+            ? Instant.DistantPast
+            : session.LastReceivedAt + (session.HasReachedEnd ? LingerTime : _options.IdleTimeout);
 
     /// <summary>
     /// Whether a silent sender was started anew, as a later session from its address shows; if not, it greets again.
     /// </summary>
-    private bool IsFollowed(FastSession session, Instant now) =>
-        now - session.Heard > FollowedAfter
+    private bool IsSuperseded(FastReceiverSession session, Instant now) =>
+        now - session.LastReceivedAt > SupersededTimeout
         && _sessions.Values.Any(other =>
-            other.Start.From.Address == session.Start.From.Address
-            && other.Heard > session.Heard
-            && other.Start.Order > session.Start.Order
+            other.Parameters.Peer.Address == session.Parameters.Peer.Address
+            && other.LastReceivedAt > session.LastReceivedAt
+            && other.Parameters.SequenceNumber > session.Parameters.SequenceNumber
         );
 
-    private void End(FastSession session, bool isSilent)
+    private void CloseSession(FastReceiverSession session, bool timedOut)
     {
-        if (isSilent)
+        if (timedOut)
         {
-            _lines.Trouble(
-                $"{session.Start.From.ToText()}:{session.Start.From.Port} says nothing any more; what has come of its files is kept for when it comes back."
+            _reporter.Warn(
+                $"{session.Parameters.Peer.FormatAddress()}:{session.Parameters.Peer.Port} says nothing any more; what has come of its files is kept for when it comes back."
             );
         }
 
         session.Close();
-        _sessions.Remove(session.Start.Id);
-        _byGreeting.Remove((session.Start.From, session.Start.Sender));
-        _ending.Add(session);
-        _releaseAt = Instant.Never;
+        _sessions.Remove(session.Parameters.Id);
+        _byNonce.Remove((session.Parameters.Peer, session.Parameters.SenderNonce));
+        _closingSessions.Add(session);
+        _nextReapAt = Instant.DistantPast;
     }
 
     /// <summary>Releases the ended sessions whose threads have ended.</summary>
-    /// <param name="patience">How long to wait for all of them together.</param>
-    private void Release(TimeSpan patience)
+    /// <param name="timeout">How long to wait for all of them together.</param>
+    private void ReapClosedSessions(TimeSpan timeout)
     {
-        var end = LoopClock.Now + patience;
+        var deadline = MonotonicClock.Now + timeout;
         foreach (
-            var session in _ending
-                .Where(session => session.HasEnded(TimeSpan.FromMicroseconds(LoopClock.MicrosecondsTo(end))))
+            var session in _closingSessions
+                .Where(session =>
+                    session.WaitForWriterThread(TimeSpan.FromMicroseconds(MonotonicClock.MicrosecondsUntil(deadline)))
+                )
                 .ToList()
         )
         {
-            _ending.Remove(session);
-            MemoryLeft += session.Start.Window;
+            _closingSessions.Remove(session);
+            AvailableMemory += session.Parameters.ReceiveWindow;
             session.Dispose();
         }
     }
 
-    private void Answer(DatagramKind kind, ulong session, Peer to, ReadOnlySpan<byte> body)
+    private void SendControlDatagram(DatagramKind kind, ulong sessionId, Peer to, ReadOnlySpan<byte> body)
     {
-        var datagram = _port.Take(Datagram.HeadSize + body.Length, to);
-        new Datagram(kind, session, Number: 0).Write(datagram);
-        body.CopyTo(datagram[Datagram.HeadSize..]);
-        Datagram.Finish(datagram);
+        var datagram = _port.GetSendBuffer(DatagramHeader.Size + body.Length, to);
+        new DatagramHeader(kind, sessionId, PacketNumber: 0).Write(datagram);
+        body.CopyTo(datagram[DatagramHeader.Size..]);
+        DatagramHeader.WriteCrc(datagram);
     }
 }

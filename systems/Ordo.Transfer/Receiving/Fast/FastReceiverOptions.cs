@@ -8,10 +8,10 @@ internal sealed record FastReceiverOptions
     /// <summary>
     /// The least memory a session is given: a few round trips of an ordinary link. With less left no more are begun.
     /// </summary>
-    public const int MinBuffer = 256 << 10;
+    public const int MinBufferSize = 256 << 10;
 
     /// <summary>The most memory of one session: at a round trip of 100 ms this is 160 MB/s.</summary>
-    public const int MaxBuffer = 16 << 20;
+    public const int MaxBufferSize = 16 << 20;
 
     /// <summary>The key that both sides have; null when there is none.</summary>
     public TransferKey? Key { get; init; }
@@ -20,15 +20,19 @@ internal sealed record FastReceiverOptions
     public int MaxSessions { get; init; } = 64;
 
     /// <summary>The memory of all sessions together, in bytes.</summary>
-    public int Memory { get; init; } = 64 << 20;
+    public int MemoryLimit { get; init; } = 64 << 20;
 
     /// <summary>For how many sessions at once the memory is enough.</summary>
-    public int MemorySessions
+    public int MaxSessionsByMemory
     {
         get
         {
             var sessions = 0;
-            for (long left = Memory; WindowOf(left) >= MinBuffer; left -= WindowOf(left))
+            for (
+                long availableMemory = MemoryLimit;
+                ComputeWindowSize(availableMemory) >= MinBufferSize;
+                availableMemory -= ComputeWindowSize(availableMemory)
+            )
             {
                 sessions++;
             }
@@ -40,14 +44,14 @@ internal sealed record FastReceiverOptions
     /// <summary>
     /// How long to wait at the end for files that are being stored, so that the program mostly ends within 5 s.
     /// </summary>
-    public TimeSpan StopPatience { get; init; } = TimeSpan.FromSeconds(3);
+    public TimeSpan ShutdownTimeout { get; init; } = TimeSpan.FromSeconds(3);
 
     /// <summary>After how long a session whose sender says nothing is given up.</summary>
-    public TimeSpan Patience { get; init; } = TimeSpan.FromSeconds(30);
+    public TimeSpan IdleTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
     /// <summary>
     /// The memory for one more session: a quarter of what is left, and the least one as long as there is that.
     /// </summary>
-    public static int WindowOf(long left) =>
-        (int)Math.Clamp(Math.Max(left / 4, Math.Min(left, MinBuffer)), 0, MaxBuffer);
+    public static int ComputeWindowSize(long availableMemory) =>
+        (int)Math.Clamp(Math.Max(availableMemory / 4, Math.Min(availableMemory, MinBufferSize)), 0, MaxBufferSize);
 }

@@ -16,66 +16,78 @@ internal sealed class IncomingFile : IDisposable
     private const int ChunkSize = 256 * 1024;
 
     private readonly Inbox _inbox;
-    private readonly OpenPartials _open;
+    private readonly PartialFileLocks _partialLocks;
     private readonly IncrementalHash _hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
-    private readonly string[] _components;
+    private readonly string[] _pathComponents;
     private readonly string _identity;
-    private readonly Func<bool> _isStopped;
+    private readonly Func<bool> _isCanceled;
     private PartialFile? _partial;
-    private bool _isTaken;
+    private bool _holdsLock;
     private bool _isTemporary;
     private long _position;
-    private long _reserved;
+    private long _reservedBytes;
 
-    private IncomingFile(Inbox inbox, OpenPartials open, Offer offer, string[] components, Func<bool> isStopped)
-    {
-        (_inbox, _open, Offer, _components, _isStopped) = (inbox, open, offer, components, isStopped);
-        _identity = IdentityOf(new FileIdentity(offer.Path, offer.Size, offer.ModifiedMs));
-    }
-
-    public Offer Offer { get; }
-
-    /// <summary>How much of it is there and read already.</summary>
-    public long Resumed { get; private set; }
-
-    /// <summary>Prepares to take a file: finds its place, and sets room aside for what is not there yet.</summary>
-    /// <param name="isStopped">Whether nobody waits for it any more: reading a long part ends then.</param>
-    /// <param name="problem">Why it is not taken, as the end of a sentence for whoever runs the receiver.</param>
-    /// <param name="told">The same for the sender, who learns nothing of this machine by it.</param>
-    /// <returns>Null when it is not taken.</returns>
-    public static IncomingFile? TryBegin(
+    private IncomingFile(
         Inbox inbox,
-        OpenPartials open,
-        Offer offer,
-        Func<bool> isStopped,
-        out string problem,
-        out string told
+        PartialFileLocks partialLocks,
+        FileOffer offer,
+        string[] components,
+        Func<bool> isCanceled
     )
     {
-        if (!SafePath.TryCut(offer.Path, out var components, out problem, inbox.TakesHidden))
+        (_inbox, _partialLocks, Offer, _pathComponents, _isCanceled) = (
+            inbox,
+            partialLocks,
+            offer,
+            components,
+            isCanceled
+        );
+        _identity = ComputeIdentityHash(new FileIdentity(offer.Path, offer.Size, offer.ModifiedMs));
+    }
+
+    public FileOffer Offer { get; }
+
+    /// <summary>How much of it is there and read already.</summary>
+    public long ResumeOffset { get; private set; }
+
+    /// <summary>Prepares to take a file: finds its place, and sets room aside for what is not there yet.</summary>
+    /// <param name="isCanceled">Whether nobody waits for it any more: reading a long part ends then.</param>
+    /// <param name="error">Why it is not taken, as the end of a sentence for whoever runs the receiver.</param>
+    /// <param name="peerError">The same for the sender, who learns nothing of this machine by it.</param>
+    /// <returns>Null when it is not taken.</returns>
+    public static IncomingFile? TryCreate(
+        Inbox inbox,
+        PartialFileLocks partialLocks,
+        FileOffer offer,
+        Func<bool> isCanceled,
+        out string error,
+        out string peerError
+    )
+    {
+        if (!PathValidator.TrySplit(offer.Path, out var components, out error, inbox.AllowHidden))
         {
-            told = problem;
+            peerError = error;
             return null;
         }
 
-        var file = new IncomingFile(inbox, open, offer, components, isStopped);
+        var file = new IncomingFile(inbox, partialLocks, offer, components, isCanceled);
         var partial = new FileInfo(file.PartialPath);
-        var there = offer.IsResumable && partial.Exists ? partial.Length : 0;
-        if (!inbox.Room.TryReserve(offer.Size, there, out problem, out told))
+        var existingBytes = offer.IsResumable && partial.Exists ? partial.Length : 0;
+        if (!inbox.DiskSpace.TryReserve(offer.Size, existingBytes, out error, out peerError))
         {
             file._hash.Dispose();
             return null;
         }
 
-        file._reserved = Math.Max(0, offer.Size - there);
+        file._reservedBytes = Math.Max(0, offer.Size - existingBytes);
         return file;
     }
 
     /// <summary>What it is to be called, its components separated by <c>/</c>.</summary>
-    public string Name => string.Join('/', _components);
+    public string Name => string.Join('/', _pathComponents);
 
     /// <summary>The same for the same file of a sender: letters and digits.</summary>
-    public static string IdentityOf(FileIdentity file) =>
+    public static string ComputeIdentityHash(FileIdentity file) =>
         Convert.ToHexStringLower(
             SHA256
                 .HashData(
@@ -96,27 +108,27 @@ internal sealed class IncomingFile : IDisposable
             return [];
         }
 
-        _partial = TryTakePartial();
-        Resumed = _partial is null ? 0 : ReadBeginning(_partial, Math.Min(_partial.Length, Offer.Size));
-        return Resumed == 0 ? [] : _hash.GetCurrentHash();
+        _partial = TryAcquirePartialFile();
+        ResumeOffset = _partial is null ? 0 : HashExistingPrefix(_partial, Math.Min(_partial.Length, Offer.Size));
+        return ResumeOffset == 0 ? [] : _hash.GetCurrentHash();
     }
 
     /// <summary>
     /// Begins to take bytes; the folders are made first, so that a name that cannot be costs nobody its bytes.
     /// </summary>
-    /// <param name="from">The offset of the first one: 0, or what is there.</param>
+    /// <param name="startOffset">The offset of the first one: 0, or what is there.</param>
     /// <exception cref="IOException">The file, or a folder of it, cannot be created.</exception>
-    public void Begin(long from)
+    public void Begin(long startOffset)
     {
-        if (from == 0)
+        if (startOffset == 0)
         {
             _hash.GetHashAndReset();
         }
 
-        _inbox.Prepare(_components);
-        _partial ??= (Offer.IsResumable ? TryTakePartial() : null) ?? CreateTemporary();
-        _partial.SetLength(from);
-        MoveTo(from);
+        _inbox.CreateParentDirectories(_pathComponents);
+        _partial ??= (Offer.IsResumable ? TryAcquirePartialFile() : null) ?? CreateTemporary();
+        _partial.SetLength(startOffset);
+        SetPosition(startOffset);
     }
 
     /// <summary>Takes bytes.</summary>
@@ -131,7 +143,7 @@ internal sealed class IncomingFile : IDisposable
 
         _partial.Write(_position, bytes);
         _hash.AppendData(bytes);
-        MoveTo(_position + bytes.Length);
+        SetPosition(_position + bytes.Length);
         return true;
     }
 
@@ -148,11 +160,11 @@ internal sealed class IncomingFile : IDisposable
 
         if (_position != Offer.Size || !digest.SequenceEqual(_hash.GetHashAndReset()))
         {
-            Remove(_partial);
+            DeletePartialFile(_partial);
             return null;
         }
 
-        return _inbox.Publish(_partial, _components);
+        return _inbox.Publish(_partial, _pathComponents);
     }
 
     /// <summary>Removes what is there of the file, and closes it.</summary>
@@ -160,7 +172,7 @@ internal sealed class IncomingFile : IDisposable
     {
         if (_partial is not null)
         {
-            Remove(_partial);
+            DeletePartialFile(_partial);
         }
 
         Dispose();
@@ -174,32 +186,32 @@ internal sealed class IncomingFile : IDisposable
         {
             if (_isTemporary)
             {
-                Remove(_partial);
+                DeletePartialFile(_partial);
             }
 
             _partial.Dispose();
         }
 
-        if (_isTaken)
+        if (_holdsLock)
         {
-            _open.Return(PartialPath);
-            _isTaken = false;
+            _partialLocks.Release(PartialPath);
+            _holdsLock = false;
         }
 
-        _inbox.Release(_reserved);
-        _reserved = 0;
+        _inbox.Release(_reservedBytes);
+        _reservedBytes = 0;
     }
 
-    private string PartialPath => _inbox.PartialPath(_components[^1], _identity);
+    private string PartialPath => _inbox.GetPartialPath(_pathComponents[^1], _identity);
 
     /// <summary>What cannot be removed is left behind, and goes with the other leftovers.</summary>
-    private static void Remove(PartialFile partial)
+    private static void DeletePartialFile(PartialFile partial)
     {
         try
         {
             partial.Delete();
         }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
             partial.Dispose();
         }
@@ -209,11 +221,11 @@ internal sealed class IncomingFile : IDisposable
     /// <returns>
     /// How much that was: less than was meant when the file was cut meanwhile, or nobody waits for it any more.
     /// </returns>
-    private long ReadBeginning(PartialFile partial, long length)
+    private long HashExistingPrefix(PartialFile partial, long length)
     {
         var chunk = GC.AllocateUninitializedArray<byte>(ChunkSize);
         var position = 0L;
-        while (position < length && !_isStopped())
+        while (position < length && !_isCanceled())
         {
             var read = RandomAccess.Read(
                 partial.Handle,
@@ -233,25 +245,25 @@ internal sealed class IncomingFile : IDisposable
     }
 
     /// <summary>What is before the position needs no room any more: it is on the disk.</summary>
-    private void MoveTo(long position)
+    private void SetPosition(long position)
     {
-        var left = Offer.Size - position;
-        _inbox.Room.Change(_reserved, left);
-        (_position, _reserved) = (position, left);
+        var remaining = Offer.Size - position;
+        _inbox.DiskSpace.AdjustReservation(_reservedBytes, remaining);
+        (_position, _reservedBytes) = (position, remaining);
     }
 
     /// <returns>
     /// Null when another session or process has it: the file gets a name of its own then, and cannot be resumed.
     /// </returns>
-    private PartialFile? TryTakePartial()
+    private PartialFile? TryAcquirePartialFile()
     {
-        _isTaken = _isTaken || _open.TryTake(PartialPath, _isStopped);
-        return _isTaken ? _inbox.TryResumePartial(_components[^1], _identity) : null;
+        _holdsLock = _holdsLock || _partialLocks.TryAcquire(PartialPath, _isCanceled);
+        return _holdsLock ? _inbox.TryResumePartial(_pathComponents[^1], _identity) : null;
     }
 
     private PartialFile CreateTemporary()
     {
         _isTemporary = true;
-        return _inbox.OpenPartial(_components[^1], Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(8)));
+        return _inbox.CreatePartial(_pathComponents[^1], Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(8)));
     }
 }

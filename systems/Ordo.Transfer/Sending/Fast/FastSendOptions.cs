@@ -12,13 +12,13 @@ internal sealed record FastSendOptions(string Target)
     public const int BufferSize = 16 << 20;
 
     /// <summary>A network that comes back sooner does not end a transfer.</summary>
-    public static readonly TimeSpan DefaultPatience = TimeSpan.FromSeconds(30);
+    public static readonly TimeSpan DefaultIdleTimeout = TimeSpan.FromSeconds(30);
 
     /// <summary>The key that both sides have; null when there is none.</summary>
     public TransferKey? Key { get; init; }
 
     /// <summary>How long to wait for a receiver that says nothing.</summary>
-    public TimeSpan Patience { get; init; } = DefaultPatience;
+    public TimeSpan IdleTimeout { get; init; } = DefaultIdleTimeout;
 
     /// <summary>
     /// Datagram sizes to try, falling: large frames, Ethernet, and any IPv6 link (RFC 8200, §5), each less the headers.

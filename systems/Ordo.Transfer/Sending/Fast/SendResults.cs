@@ -10,109 +10,109 @@ internal sealed class SendResults
 {
     private readonly object _gate = new(); // A monitor, since the thread of the files waits for the loop.
     private readonly IReadOnlyList<SendItem> _items;
-    private readonly Reply?[] _goes;
-    private readonly string?[] _names;
-    private readonly string?[] _problems;
-    private readonly bool[] _isDamaged;
+    private readonly FileReply?[] _proceedReplies;
+    private readonly string?[] _storedNames;
+    private readonly string?[] _errors;
+    private readonly bool[] _hasDigestMismatch;
     private readonly long[] _sizes;
-    private readonly Offer?[] _sent;
+    private readonly FileOffer?[] _sentOffers;
     private bool _isClosed;
 
     public SendResults(IReadOnlyList<SendItem> items) =>
-        (_items, _goes, _names, _problems, _isDamaged, _sizes, _sent) = (
+        (_items, _proceedReplies, _storedNames, _errors, _hasDigestMismatch, _sizes, _sentOffers) = (
             items,
-            new Reply?[items.Count],
+            new FileReply?[items.Count],
             new string?[items.Count],
             new string?[items.Count],
             new bool[items.Count],
             new long[items.Count],
-            new Offer?[items.Count]
+            new FileOffer?[items.Count]
         );
 
     /// <summary>Whether the receiver has said its last word.</summary>
-    public bool IsOver { get; private set; }
+    public bool IsFinished { get; private set; }
 
     /// <summary>The name a file got; null while it has none.</summary>
-    public string? NameOf(int file) => Read(_names, file);
+    public string? GetStoredName(int fileIndex) => Read(_storedNames, fileIndex);
 
     /// <summary>The size of a file when it was offered; 0 when it was not.</summary>
-    public long SizeOf(int file)
+    public long GetSize(int fileIndex)
     {
         lock (_gate)
         {
-            return _sizes[file];
+            return _sizes[fileIndex];
         }
     }
 
     /// <summary>Notes the size of a file as it is offered.</summary>
-    public void SetSize(int file, long size)
+    public void SetSize(int fileIndex, long size)
     {
         lock (_gate)
         {
-            _sizes[file] = size;
+            _sizes[fileIndex] = size;
         }
     }
 
     /// <summary>
     /// A file that was sent to its end, in any session, with its digest; null when it was not, or its fate is known.
     /// </summary>
-    public Offer? SentOf(int file)
+    public FileOffer? GetSentOffer(int fileIndex)
     {
         lock (_gate)
         {
-            return _sent[file];
+            return _sentOffers[fileIndex];
         }
     }
 
     /// <summary>Notes that a file is sent to its end, before its last record is; null when that has not left.</summary>
-    public void SetSent(int file, Offer? offer)
+    public void SetSentOffer(int fileIndex, FileOffer? offer)
     {
         lock (_gate)
         {
-            _sent[file] = offer;
+            _sentOffers[fileIndex] = offer;
         }
     }
 
     /// <summary>A file is offered once more: what was said of it counts no more.</summary>
-    public void Forget(int file)
+    public void ClearProceedReply(int fileIndex)
     {
         lock (_gate)
         {
-            _goes[file] = null;
+            _proceedReplies[fileIndex] = null;
         }
     }
 
     /// <summary>How many files need nothing any more.</summary>
-    public int Settled
+    public int CompletedCount
     {
         get
         {
             lock (_gate)
             {
-                return _names.Zip(_problems).Count(file => (file.First ?? file.Second) is not null);
+                return _storedNames.Zip(_errors).Count(result => (result.First ?? result.Second) is not null);
             }
         }
     }
 
     /// <summary>Why a file is not sent; null when there is no reason.</summary>
-    public string? ProblemOf(int file) => Read(_problems, file);
+    public string? GetError(int fileIndex) => Read(_errors, fileIndex);
 
     /// <summary>Whether a file needs nothing any more.</summary>
-    public bool IsSettled(int file)
+    public bool IsCompleted(int fileIndex)
     {
         lock (_gate)
         {
-            return _names[file] is not null || _problems[file] is not null;
+            return _storedNames[fileIndex] is not null || _errors[fileIndex] is not null;
         }
     }
 
     /// <summary>A session begins anew: what was said of files that are not settled counts no more.</summary>
-    public void Reopen()
+    public void ResetForNewSession()
     {
         lock (_gate)
         {
-            Array.Clear(_goes);
-            Array.Clear(_isDamaged);
+            Array.Clear(_proceedReplies);
+            Array.Clear(_hasDigestMismatch);
             _isClosed = false;
         }
     }
@@ -127,43 +127,43 @@ internal sealed class SendResults
     }
 
     /// <summary>A file cannot be sent, for a reason of this side.</summary>
-    public void Fail(int file, string problem)
+    public void MarkFailed(int fileIndex, string error)
     {
         lock (_gate)
         {
-            _problems[file] ??= problem;
+            _errors[fileIndex] ??= error;
         }
     }
 
     /// <summary>Takes in what the receiver says.</summary>
     /// <returns>False when it speaks of no file of this session.</returns>
-    public bool Take(Reply reply)
+    public bool HandleReply(FileReply reply)
     {
         lock (_gate)
         {
-            if (reply.File >= _goes.Length)
+            if (reply.FileIndex >= _proceedReplies.Length)
             {
                 return false;
             }
 
             switch (reply.Kind)
             {
-                case ReplyKind.Go:
-                    _goes[reply.File] = reply;
+                case FileReplyKind.Proceed:
+                    _proceedReplies[reply.FileIndex] = reply;
                     break;
-                case ReplyKind.Stored:
-                    _names[reply.File] = _items[reply.File].Name + reply.Text;
-                    _sent[reply.File] = null;
+                case FileReplyKind.Stored:
+                    _storedNames[reply.FileIndex] = _items[reply.FileIndex].Name + reply.Text;
+                    _sentOffers[reply.FileIndex] = null;
                     break;
-                case ReplyKind.Refused:
-                    _problems[reply.File] = $"the receiver refuses it: {reply.Text}";
+                case FileReplyKind.Rejected:
+                    _errors[reply.FileIndex] = $"the receiver refuses it: {reply.Text}";
                     break;
-                case ReplyKind.Damaged:
-                    _isDamaged[reply.File] = true;
-                    _sent[reply.File] = null;
+                case FileReplyKind.DigestMismatch:
+                    _hasDigestMismatch[reply.FileIndex] = true;
+                    _sentOffers[reply.FileIndex] = null;
                     break;
                 default:
-                    IsOver = true;
+                    IsFinished = true;
                     break;
             }
 
@@ -174,44 +174,52 @@ internal sealed class SendResults
 
     /// <summary>Waits until the receiver says where to begin.</summary>
     /// <returns>Null when it refuses the file, or has it already, or the session is at its end.</returns>
-    public Reply? WaitForGo(int file)
+    public FileReply? WaitForProceedReply(int fileIndex)
     {
-        Reply? go = null;
-        WaitUntil(() => (go = _goes[file]) is not null || _names[file] is not null || _problems[file] is not null);
-        return go;
+        FileReply? reply = null;
+        WaitUntil(() =>
+            (reply = _proceedReplies[fileIndex]) is not null
+            || _storedNames[fileIndex] is not null
+            || _errors[fileIndex] is not null
+        );
+        return reply;
     }
 
     /// <summary>Waits until a file is settled, or has arrived damaged.</summary>
     /// <returns>Whether it was damaged; that is forgotten then.</returns>
-    public bool WaitForEnd(int file)
+    public bool WaitForResult(int fileIndex)
     {
-        var isDamaged = false;
-        WaitUntil(() => (isDamaged = _isDamaged[file]) || _names[file] is not null || _problems[file] is not null);
+        var hasDigestMismatch = false;
+        WaitUntil(() =>
+            (hasDigestMismatch = _hasDigestMismatch[fileIndex])
+            || _storedNames[fileIndex] is not null
+            || _errors[fileIndex] is not null
+        );
         lock (_gate)
         {
-            _isDamaged[file] = false;
-            _goes[file] = isDamaged ? null : _goes[file];
+            _hasDigestMismatch[fileIndex] = false;
+            _proceedReplies[fileIndex] = hasDigestMismatch ? null : _proceedReplies[fileIndex];
         }
 
-        return isDamaged;
+        return hasDigestMismatch;
     }
 
-    private void WaitUntil(Func<bool> isThere)
+    private void WaitUntil(Func<bool> condition)
     {
         lock (_gate)
         {
-            while (!_isClosed && !isThere())
+            while (!_isClosed && !condition())
             {
                 Monitor.Wait(_gate);
             }
         }
     }
 
-    private string? Read(string?[] of, int file)
+    private string? Read(string?[] values, int fileIndex)
     {
         lock (_gate)
         {
-            return of[file];
+            return values[fileIndex];
         }
     }
 }

@@ -11,21 +11,21 @@ internal static class BailliePsw
 {
     /// <summary>Whether a number passes both; null when it was stopped before it knew.</summary>
     /// <param name="number">Odd, at least 3.</param>
-    public static bool? IsProbablePrime(BigInteger number, Func<bool> isStopped)
+    public static bool? IsProbablePrime(BigInteger number, Func<bool> shouldStop)
     {
-        var passes = PassesBaseTwo(number, isStopped);
-        return passes == true ? StrongLucas.Passes(number, isStopped) : passes;
+        var passes = IsStrongProbablePrimeBase2(number, shouldStop);
+        return passes == true ? StrongLucasPrimality.IsProbablePrime(number, shouldStop) : passes;
     }
 
     /// <summary>With n − 1 = d · 2ˢ, d odd: a prime n has 2ᵈ = 1, or −1 among 2ᵈ, 2²ᵈ, … before 2ⁿ⁻¹.</summary>
-    public static bool? PassesBaseTwo(BigInteger number, Func<bool> isStopped)
+    public static bool? IsStrongProbablePrimeBase2(BigInteger number, Func<bool> shouldStop)
     {
         var minusOne = number - 1;
         var squarings = (int)BigInteger.TrailingZeroCount(minusOne);
         var power = BigInteger.One;
-        foreach (var bit in BinaryDigits.Of(minusOne >> squarings))
+        foreach (var bit in BinaryDigits.EnumerateFromMostSignificant(minusOne >> squarings))
         {
-            if (isStopped())
+            if (shouldStop())
             {
                 return null;
             }
@@ -45,7 +45,7 @@ internal static class BailliePsw
 
         for (; squarings > 0 && power != minusOne; squarings--)
         {
-            if (isStopped())
+            if (shouldStop())
             {
                 return null;
             }

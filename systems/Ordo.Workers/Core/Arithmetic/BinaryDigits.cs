@@ -6,12 +6,12 @@ namespace Ordo.Workers.Core.Arithmetic;
 internal static class BinaryDigits
 {
     /// <summary>The digits of a number that is not negative, the highest one first; none for 0.</summary>
-    public static IEnumerable<bool> Of(BigInteger number)
+    public static IEnumerable<bool> EnumerateFromMostSignificant(BigInteger number)
     {
         var bytes = number.ToByteArray(isUnsigned: true);
-        for (var at = (int)number.GetBitLength() - 1; at >= 0; at--)
+        for (var bitIndex = (int)number.GetBitLength() - 1; bitIndex >= 0; bitIndex--)
         {
-            yield return ((bytes[at / 8] >> (at % 8)) & 1) != 0;
+            yield return ((bytes[bitIndex / 8] >> (bitIndex % 8)) & 1) != 0;
         }
     }
 }

@@ -21,17 +21,17 @@ internal static class MillerRabin
     /// <summary>Whether a number is prime; proven.</summary>
     /// <param name="number">Odd, and greater than 61, so that none of the bases is a multiple of it.</param>
     public static bool IsPrime(ulong number) =>
-        PassesAll(number, number <= uint.MaxValue ? BasesFor32Bit : BasesFor64Bit);
+        PassesAllBases(number, number <= uint.MaxValue ? BasesFor32Bit : BasesFor64Bit);
 
     /// <summary>Whether a number looks prime to each of some bases.</summary>
     /// <param name="number">Odd, at least 3.</param>
     /// <param name="bases">None of them a multiple of the number.</param>
-    public static bool PassesAll(ulong number, ReadOnlySpan<ulong> bases)
+    public static bool PassesAllBases(ulong number, ReadOnlySpan<ulong> bases)
     {
-        var residues = new Montgomery(number);
+        var montgomery = new MontgomeryArithmetic(number);
         foreach (var candidate in bases)
         {
-            if (!Passes(residues, residues.FormOf(candidate), number - 1))
+            if (!PassesBase(montgomery, montgomery.ToMontgomeryForm(candidate), number - 1))
             {
                 return false;
             }
@@ -41,23 +41,23 @@ internal static class MillerRabin
     }
 
     /// <summary>With n − 1 = d · 2ˢ, d odd: a prime n has aᵈ = 1, or −1 among aᵈ, a²ᵈ, … before aⁿ⁻¹.</summary>
-    private static bool Passes(Montgomery residues, ulong residue, ulong numberLessOne)
+    private static bool PassesBase(MontgomeryArithmetic montgomery, ulong witness, ulong numberMinusOne)
     {
-        var squarings = BitOperations.TrailingZeroCount(numberLessOne);
-        var power = residues.Power(residue, numberLessOne >> squarings);
-        if (power == residues.One)
+        var squarings = BitOperations.TrailingZeroCount(numberMinusOne);
+        var power = montgomery.Power(witness, numberMinusOne >> squarings);
+        if (power == montgomery.One)
         {
             return true;
         }
 
         for (; squarings > 0; squarings--)
         {
-            if (power == residues.MinusOne)
+            if (power == montgomery.MinusOne)
             {
                 return true;
             }
 
-            power = residues.Multiply(power, power);
+            power = montgomery.Multiply(power, power);
         }
 
         return false;

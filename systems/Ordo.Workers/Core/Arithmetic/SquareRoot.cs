@@ -7,7 +7,7 @@ internal static class SquareRoot
 {
     /// <summary>Whether a number is the square of a whole one.</summary>
     /// <param name="number">Not negative.</param>
-    public static bool IsSquare(BigInteger number)
+    public static bool IsPerfectSquare(BigInteger number)
     {
         var root = Floor(number);
         return root * root == number;
@@ -27,13 +27,13 @@ internal static class SquareRoot
         var root = BigInteger.One << (int)((number.GetBitLength() + 1) / 2);
         while (true)
         {
-            var closer = (root + (number / root)) >> 1;
-            if (closer >= root)
+            var nextEstimate = (root + (number / root)) >> 1;
+            if (nextEstimate >= root)
             {
                 return root;
             }
 
-            root = closer;
+            root = nextEstimate;
         }
     }
 }

@@ -7,56 +7,56 @@ namespace Ordo.Workers.Core.Broker;
 /// A line is acknowledged at once and goes on to the workers or to all clients, and what the workers publish goes to
 /// all clients.
 /// </remarks>
-/// <param name="echoesAll">Whether the clients are shown the requests, too.</param>
-internal sealed class Broker(bool echoesAll)
+/// <param name="echoAll">Whether the clients are shown the requests, too.</param>
+internal sealed class Broker(bool echoAll)
 {
-    private static readonly byte[] Acknowledgement = Lines.ToBytes(Lines.Acknowledgement);
+    private static readonly byte[] Acknowledgment = MessageText.Encode(MessageText.Acknowledgment);
 
     /// <summary>A message came on client_inputs, the connection and the way back before it.</summary>
-    public IEnumerable<BrokerEffect> FromClient(byte[][] message)
+    public IEnumerable<BrokerEffect> HandleClientMessage(byte[][] message)
     {
-        if (!Envelope.TrySplit(message, out var back, out var body))
+        if (!ReplyEnvelope.TrySplit(message, out var envelope, out var body))
         {
             yield break;
         }
 
-        yield return new BrokerEffect.ToClient(back.Enclose(Acknowledgement));
+        yield return new BrokerEffect.ReplyToClient(envelope.Wrap(Acknowledgment));
         if (body is not [var line])
         {
             yield break;
         }
 
-        yield return new BrokerEffect.Say($"Received request: {Lines.ToPython(line)}");
-        if (!IsFit(line, out _))
+        yield return new BrokerEffect.PrintLine($"Received request: {MessageText.FormatAsPythonBytes(line)}");
+        if (!TryDecodePublishable(line, out _))
         {
             yield break;
         }
 
-        var isRequest = Keyword.Of(line) is not null;
-        if (!isRequest || echoesAll)
+        var isRequest = RequestKeyword.MatchPrefix(line) is not null;
+        if (!isRequest || echoAll)
         {
-            yield return new BrokerEffect.ToClients(line);
+            yield return new BrokerEffect.PublishToClients(line);
         }
 
         if (isRequest)
         {
-            yield return new BrokerEffect.Say("found keywords");
-            yield return new BrokerEffect.ToWorkers(line);
+            yield return new BrokerEffect.PrintLine("found keywords");
+            yield return new BrokerEffect.PublishToWorkers(line);
         }
     }
 
     /// <summary>A message came on worker_outputs.</summary>
-    public static IEnumerable<BrokerEffect> FromPublisher(byte[][] message) =>
-        message is [var answer] && IsFit(answer, out var text)
-            ? [new BrokerEffect.Say(Lines.Shown(text)), new BrokerEffect.ToClients(answer)]
+    public static IEnumerable<BrokerEffect> HandleWorkerMessage(byte[][] message) =>
+        message is [var response] && TryDecodePublishable(response, out var text)
+            ? [new BrokerEffect.PrintLine(MessageText.Sanitize(text)), new BrokerEffect.PublishToClients(response)]
             : [];
 
     /// <summary>
     /// Whether a message may be published: who receives it decodes it, and many would not survive what is no text.
     /// </summary>
-    private static bool IsFit(byte[] message, [NotNullWhen(true)] out string? text)
+    private static bool TryDecodePublishable(byte[] message, [NotNullWhen(true)] out string? text)
     {
-        text = message.Length == 0 ? null : Lines.TryRead(message);
+        text = message.Length == 0 ? null : MessageText.TryDecode(message);
         return text is not null;
     }
 }

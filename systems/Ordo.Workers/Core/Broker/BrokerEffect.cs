@@ -7,14 +7,14 @@ internal abstract record BrokerEffect
 
     /// <summary>Publish a text to all clients (client_outputs).</summary>
     /// <param name="Text">UTF-8.</param>
-    public sealed record ToClients(byte[] Text) : BrokerEffect;
+    public sealed record PublishToClients(byte[] Text) : BrokerEffect;
 
     /// <summary>Answer one who sent something on client_inputs.</summary>
-    public sealed record ToClient(byte[][] Frames) : BrokerEffect;
+    public sealed record ReplyToClient(byte[][] Frames) : BrokerEffect;
 
     /// <summary>Publish a line to all workers (worker_inputs).</summary>
-    public sealed record ToWorkers(byte[] Line) : BrokerEffect;
+    public sealed record PublishToWorkers(byte[] Line) : BrokerEffect;
 
     /// <summary>A line of the broker's console.</summary>
-    public sealed record Say(string Line) : BrokerEffect;
+    public sealed record PrintLine(string Line) : BrokerEffect;
 }

@@ -7,22 +7,22 @@ namespace Ordo.Workers.Core.Framing;
 /// <summary>Numbers as four bytes each, the highest first, without a sign (<c>--binary</c>).</summary>
 internal sealed class BinaryFraming : IRequestFraming
 {
-    private const int Size = sizeof(uint);
+    private const int RequestSize = sizeof(uint);
 
-    private readonly byte[] _pending = new byte[Size];
-    private readonly Queue<PrimeRequest> _complete = new();
+    private readonly byte[] _pending = new byte[RequestSize];
+    private readonly Queue<PrimeRequest> _requests = new();
     private int _length;
 
-    public Instant Deadline => Instant.Forever;
+    public Instant Deadline => Instant.DistantFuture;
 
     public void Receive(ReadOnlySpan<byte> bytes, Instant now)
     {
-        foreach (var part in bytes)
+        foreach (var value in bytes)
         {
-            _pending[_length++] = part;
-            if (_length == Size)
+            _pending[_length++] = value;
+            if (_length == RequestSize)
             {
-                _complete.Enqueue(new PrimeRequest(BinaryPrimitives.ReadUInt32BigEndian(_pending)));
+                _requests.Enqueue(new PrimeRequest(BinaryPrimitives.ReadUInt32BigEndian(_pending)));
                 _length = 0;
             }
         }
@@ -33,14 +33,14 @@ internal sealed class BinaryFraming : IRequestFraming
         // Four bytes are a request whenever they come.
     }
 
-    public void End()
+    public void CompleteInput()
     {
         if (_length > 0)
         {
-            _complete.Enqueue(PrimeRequest.Invalid);
+            _requests.Enqueue(PrimeRequest.Invalid);
             _length = 0;
         }
     }
 
-    public bool TryTake([NotNullWhen(true)] out PrimeRequest? request) => _complete.TryDequeue(out request);
+    public bool TryDequeue([NotNullWhen(true)] out PrimeRequest? request) => _requests.TryDequeue(out request);
 }

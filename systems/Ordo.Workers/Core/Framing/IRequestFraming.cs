@@ -8,7 +8,7 @@ namespace Ordo.Workers.Core.Framing;
 internal interface IRequestFraming
 {
     /// <summary>
-    /// When the bytes that wait are a request unless more come; <see cref="Instant.Forever"/> if time changes nothing.
+    /// When the bytes that wait are a request unless more come; <see cref="Instant.DistantFuture"/> if time changes nothing.
     /// </summary>
     Instant Deadline { get; }
 
@@ -19,9 +19,9 @@ internal interface IRequestFraming
     void Tick(Instant now);
 
     /// <summary>Takes notice of the end: nothing more will come.</summary>
-    void End();
+    void CompleteInput();
 
-    bool TryTake([NotNullWhen(true)] out PrimeRequest? request);
+    bool TryDequeue([NotNullWhen(true)] out PrimeRequest? request);
 }
 
 /// <summary>What a client asks about.</summary>

@@ -7,14 +7,14 @@ namespace Ordo.Workers.Core.Framing;
 /// <summary>Numbers as decimal text.</summary>
 /// <remarks>
 /// Existing clients end a number by sending nothing more; so a request is complete at white space, at the end of the
-/// connection, or when nothing more has come for <see cref="Quiet"/>.
+/// connection, or when nothing more has come for <see cref="IdleTimeout"/>.
 /// </remarks>
 internal sealed class TextFraming : IRequestFraming
 {
     /// <summary>
     /// The least silence that the specification asks for, because each number of such a client waits so long.
     /// </summary>
-    public static readonly TimeSpan Quiet = TimeSpan.FromMilliseconds(10);
+    public static readonly TimeSpan IdleTimeout = TimeSpan.FromMilliseconds(10);
 
     /// <summary>
     /// The most bytes of a number: 20 hold any of 64 bit with its sign, the others are for zeros in front.
@@ -22,25 +22,25 @@ internal sealed class TextFraming : IRequestFraming
     public const int MaxLength = 64;
 
     private readonly byte[] _pending = new byte[MaxLength];
-    private readonly Queue<PrimeRequest> _complete = new();
+    private readonly Queue<PrimeRequest> _requests = new();
     private int _length;
     private bool _isTooLong;
-    private Instant _lastCame;
+    private Instant _lastReceivedAt;
 
-    public Instant Deadline => _length > 0 ? _lastCame + Quiet : Instant.Forever;
+    public Instant Deadline => _length > 0 ? _lastReceivedAt + IdleTimeout : Instant.DistantFuture;
 
     public void Receive(ReadOnlySpan<byte> bytes, Instant now)
     {
-        _lastCame = now;
-        foreach (var symbol in bytes)
+        _lastReceivedAt = now;
+        foreach (var character in bytes)
         {
-            if (IsWhiteSpace(symbol))
+            if (IsWhiteSpace(character))
             {
-                End();
+                CompleteInput();
             }
             else if (_length < MaxLength)
             {
-                _pending[_length++] = symbol;
+                _pending[_length++] = character;
             }
             else
             {
@@ -53,26 +53,26 @@ internal sealed class TextFraming : IRequestFraming
     {
         if (now >= Deadline)
         {
-            End();
+            CompleteInput();
         }
     }
 
-    public void End()
+    public void CompleteInput()
     {
         if (_length == 0)
         {
             return;
         }
 
-        _complete.Enqueue(
-            !_isTooLong && DecimalText.TryParse(_pending.AsSpan(0, _length), out var number)
+        _requests.Enqueue(
+            !_isTooLong && IntegerParser.TryParse(_pending.AsSpan(0, _length), out var number)
                 ? new PrimeRequest(number)
                 : PrimeRequest.Invalid
         );
         (_length, _isTooLong) = (0, false);
     }
 
-    public bool TryTake([NotNullWhen(true)] out PrimeRequest? request) => _complete.TryDequeue(out request);
+    public bool TryDequeue([NotNullWhen(true)] out PrimeRequest? request) => _requests.TryDequeue(out request);
 
-    private static bool IsWhiteSpace(byte symbol) => symbol is (byte)' ' or (>= (byte)'\t' and <= (byte)'\r');
+    private static bool IsWhiteSpace(byte character) => character is (byte)' ' or (>= (byte)'\t' and <= (byte)'\r');
 }

@@ -15,31 +15,35 @@ internal static class ProtobufText
     public static string Quote(string text)
     {
         var quoted = new StringBuilder(text.Length + 2).Append('"');
-        foreach (var letter in text)
+        foreach (var character in text)
         {
-            _ = letter switch
+            _ = character switch
             {
-                '"' or '\\' or '\'' => quoted.Append('\\').Append(letter),
+                '"' or '\\' or '\'' => quoted.Append('\\').Append(character),
                 '\n' => quoted.Append("\\n"),
                 '\r' => quoted.Append("\\r"),
                 '\t' => quoted.Append("\\t"),
-                _ when PlainLine.Controls(letter) => AppendOctal(quoted, letter),
-                _ => quoted.Append(letter),
+                _ when LineSanitizer.IsControlCharacter(character) => AppendOctal(quoted, character),
+                _ => quoted.Append(character),
             };
         }
 
         return quoted.Append('"').ToString();
     }
 
-    private static StringBuilder AppendOctal(StringBuilder quoted, char letter)
+    private static StringBuilder AppendOctal(StringBuilder quoted, char character)
     {
-        foreach (var octet in Encoding.UTF8.GetBytes([letter]))
+        foreach (var octet in Encoding.UTF8.GetBytes([character]))
         {
-            quoted.Append('\\').Append(Digit(octet >> 6)).Append(Digit((octet >> 3) & 7)).Append(Digit(octet & 7));
+            quoted
+                .Append('\\')
+                .Append(ToDigitChar(octet >> 6))
+                .Append(ToDigitChar((octet >> 3) & 7))
+                .Append(ToDigitChar(octet & 7));
         }
 
         return quoted;
     }
 
-    private static char Digit(int digit) => (char)('0' + digit);
+    private static char ToDigitChar(int digit) => (char)('0' + digit);
 }

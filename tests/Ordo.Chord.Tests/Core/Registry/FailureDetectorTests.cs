@@ -7,169 +7,173 @@ namespace Ordo.Chord.Tests.Core.Registry;
 public sealed class FailureDetectorTests
 {
     private static readonly FailureDetectorOptions Options = new();
-    private static readonly ProbeOutcome Refused = new ProbeOutcome.Refused();
-    private static readonly ProbeOutcome Silent = new ProbeOutcome.Silent();
+    private static readonly ProbeOutcome ConnectionFailed = new ProbeOutcome.ConnectionFailed();
+    private static readonly ProbeOutcome TimedOut = new ProbeOutcome.TimedOut();
 
     private readonly FailureDetector _detector = new(Options);
-    private RegistryTable _table = RegistryTableTests.Ring(5, 2);
+    private RegistryTable _table = RegistryTableTests.CreateTable(5, 2);
     private Instant _now = new(5_000_000);
 
-    public FailureDetectorTests() => _detector.Follow(_table, _now);
+    public FailureDetectorTests() => _detector.UpdateTable(_table, _now);
 
     private RegisteredNode Node => _table.Find(24)!;
 
     [Fact]
-    public void A_node_that_answered_is_asked_again_after_the_interval()
+    public void Responsive_node_is_probed_again_after_the_interval()
     {
-        Assert.Equal([24, 26], Due());
-        Assert.Empty(Due());
-        Assert.Null(Conclude(new ProbeOutcome.Told(24)));
-        Pass(0.4);
-        Assert.Empty(Due());
-        Pass(0.1);
-        Assert.Equal([24], Due());
+        Assert.Equal([24, 26], StartDueProbes());
+        Assert.Empty(StartDueProbes());
+        Assert.Null(CompleteProbe(new ProbeOutcome.Identified(24)));
+        AdvanceTime(0.4);
+        Assert.Empty(StartDueProbes());
+        AdvanceTime(0.1);
+        Assert.Equal([24], StartDueProbes());
     }
 
     [Fact]
-    public void A_node_that_answered_once_is_dead_after_two_refusals_in_a_row()
+    public void Node_is_dead_after_two_consecutive_connection_failures()
     {
-        Answer();
-        Assert.Null(Ask(Refused));
-        Assert.NotNull(Ask(Refused));
+        ProbeSuccessfully();
+        Assert.Null(Probe(ConnectionFailed));
+        Assert.NotNull(Probe(ConnectionFailed));
     }
 
     [Fact]
-    public void A_single_refusal_between_answers_is_none()
+    public void Isolated_connection_failures_are_tolerated()
     {
         for (var i = 0; i < 10; i++)
         {
-            Answer();
-            Assert.Null(Ask(Refused));
+            ProbeSuccessfully();
+            Assert.Null(Probe(ConnectionFailed));
         }
     }
 
     [Fact]
-    public void A_refusal_is_followed_by_the_next_question_at_once()
+    public void Connection_failure_triggers_a_quick_retry()
     {
-        Answer();
-        Pass(0.5);
-        Assert.Contains(24, Due());
-        Conclude(Refused);
-        Pass(0.1);
-        Assert.Contains(24, Due());
+        ProbeSuccessfully();
+        AdvanceTime(0.5);
+        Assert.Contains(24, StartDueProbes());
+        CompleteProbe(ConnectionFailed);
+        AdvanceTime(0.1);
+        Assert.Contains(24, StartDueProbes());
     }
 
     [Fact]
-    public void A_node_that_never_answered_has_ten_seconds_to_begin()
+    public void New_node_has_a_ten_second_startup_grace_period()
     {
         for (var i = 0; i < 9; i++)
         {
-            Assert.Null(Ask(Refused));
-            Pass(1);
+            Assert.Null(Probe(ConnectionFailed));
+            AdvanceTime(1);
         }
 
-        Pass(1);
-        Assert.NotNull(Ask(Refused));
+        AdvanceTime(1);
+        Assert.NotNull(Probe(ConnectionFailed));
     }
 
     [Fact]
-    public void A_node_that_does_not_answer_twice_in_a_row_is_dead()
+    public void Node_is_dead_after_two_consecutive_timeouts()
     {
-        Answer();
-        Assert.Null(Ask(Silent, seconds: 2));
-        Answer();
-        Assert.Null(Ask(Silent, seconds: 2));
-        Assert.Equal("it does not answer", Ask(Silent, seconds: 2));
+        ProbeSuccessfully();
+        Assert.Null(Probe(TimedOut, seconds: 2));
+        ProbeSuccessfully();
+        Assert.Null(Probe(TimedOut, seconds: 2));
+        Assert.Equal("it does not answer", Probe(TimedOut, seconds: 2));
     }
 
     [Fact]
-    public void Silence_while_this_process_stood_still_is_nobodys_death()
+    public void Timeout_during_a_local_process_pause_is_ignored()
     {
-        Answer();
-        Assert.Null(Ask(Silent, seconds: 2));
-        Pass(0.1);
-        Assert.Contains(24, Due());
-        Pass(60);
-        Assert.Null(Conclude(Silent));
+        ProbeSuccessfully();
+        Assert.Null(Probe(TimedOut, seconds: 2));
+        AdvanceTime(0.1);
+        Assert.Contains(24, StartDueProbes());
+        AdvanceTime(60);
+        Assert.Null(CompleteProbe(TimedOut));
     }
 
     [Fact]
-    public void An_answer_with_an_error_is_a_sign_of_life()
+    public void Error_response_counts_as_alive()
     {
-        Answer();
-        Assert.Null(Ask(Refused));
-        Assert.Null(Ask(new ProbeOutcome.Answered()));
-        Assert.Null(Ask(Refused));
+        ProbeSuccessfully();
+        Assert.Null(Probe(ConnectionFailed));
+        Assert.Null(Probe(new ProbeOutcome.RespondedWithoutId()));
+        Assert.Null(Probe(ConnectionFailed));
     }
 
     [Fact]
-    public void A_process_that_came_again_with_another_id_ends_the_old_one()
+    public void Node_is_dead_when_its_address_reports_a_newly_registered_ID()
     {
-        _table = _table.With(IdSequence.At(5, _table.Draws), Node.Address, out var again);
-        _detector.Follow(_table, _now);
-        Assert.Equal($"the node at its address is {again.Id} now", Ask(new ProbeOutcome.Told(again.Id)));
+        _table = _table.WithNode(
+            NodeIdGenerator.FromPosition(5, _table.IdGeneratorPosition),
+            Node.Address,
+            out var newNode
+        );
+        _detector.UpdateTable(_table, _now);
+        Assert.Equal($"the node at its address is {newNode.Id} now", Probe(new ProbeOutcome.Identified(newNode.Id)));
     }
 
     [Fact]
-    public void An_id_of_nobody_at_this_address_has_two_seconds_to_become_right()
+    public void Unexpected_ID_is_tolerated_for_two_seconds()
     {
-        Assert.Null(Ask(new ProbeOutcome.Told(0)));
-        Pass(1);
-        Assert.Null(Ask(new ProbeOutcome.Told(26)));
-        Pass(1.1);
-        Assert.Equal("the node at its address is 0 now", Ask(new ProbeOutcome.Told(0)));
+        Assert.Null(Probe(new ProbeOutcome.Identified(0)));
+        AdvanceTime(1);
+        Assert.Null(Probe(new ProbeOutcome.Identified(26)));
+        AdvanceTime(1.1);
+        Assert.Equal("the node at its address is 0 now", Probe(new ProbeOutcome.Identified(0)));
     }
 
     [Fact]
-    public void What_came_of_asking_a_node_that_has_left_says_nothing()
+    public void Probe_result_for_a_removed_node_is_ignored()
     {
-        var old = Node;
-        Due();
-        _table = _table.Without(24)!;
-        _detector.Follow(_table, _now);
-        Assert.Null(_detector.Conclude(old, Refused, _now));
-        Assert.Empty(Due());
+        var removedNode = Node;
+        StartDueProbes();
+        _table = _table.WithoutNode(24)!;
+        _detector.UpdateTable(_table, _now);
+        Assert.Null(_detector.CompleteProbe(removedNode, ConnectionFailed, _now));
+        Assert.Empty(StartDueProbes());
     }
 
     [Fact]
-    public void No_more_are_asked_at_the_same_time_than_may_be()
+    public void Concurrent_probes_are_limited()
     {
-        var detector = new FailureDetector(Options with { MaxUnderWay = 3 });
-        var table = RegistryTableTests.Ring(5, 10);
-        detector.Follow(table, _now);
-        var first = detector.TakeDue(_now);
-        Assert.Equal(3, first.Count);
-        Assert.Empty(detector.TakeDue(_now));
-        detector.Conclude(first[0], new ProbeOutcome.Told(first[0].Id), _now);
-        Assert.Single(detector.TakeDue(_now));
-        detector.Follow(table.Without(first[1].Id)!, _now);
-        Assert.Single(detector.TakeDue(_now));
+        var detector = new FailureDetector(Options with { MaxConcurrentProbes = 3 });
+        var table = RegistryTableTests.CreateTable(5, 10);
+        detector.UpdateTable(table, _now);
+        var probes = detector.StartDueProbes(_now);
+        Assert.Equal(3, probes.Count);
+        Assert.Empty(detector.StartDueProbes(_now));
+        detector.CompleteProbe(probes[0], new ProbeOutcome.Identified(probes[0].Id), _now);
+        Assert.Single(detector.StartDueProbes(_now));
+        detector.UpdateTable(table.WithoutNode(probes[1].Id)!, _now);
+        Assert.Single(detector.StartDueProbes(_now));
     }
 
-    private void Pass(double seconds) => _now += TimeSpan.FromSeconds(seconds);
+    private void AdvanceTime(double seconds) => _now += TimeSpan.FromSeconds(seconds);
 
-    private List<int> Due() => [.. _detector.TakeDue(_now).Select(node => node.Id)];
+    private List<int> StartDueProbes() => [.. _detector.StartDueProbes(_now).Select(node => node.Id)];
 
-    private string? Conclude(ProbeOutcome outcome) => _detector.Conclude(Node, outcome, _now);
+    private string? CompleteProbe(ProbeOutcome outcome) => _detector.CompleteProbe(Node, outcome, _now);
 
-    private void Answer() => Assert.Null(Ask(new ProbeOutcome.Told(24)));
+    private void ProbeSuccessfully() => Assert.Null(Probe(new ProbeOutcome.Identified(24)));
 
     /// <summary>
     /// Waits for the node's turn, within the time in which a process does not count as standing still.
     /// </summary>
-    private string? Ask(ProbeOutcome outcome, double seconds = 0)
+    private string? Probe(ProbeOutcome outcome, double seconds = 0)
     {
-        while (!Due().Contains(24))
+        while (!StartDueProbes().Contains(24))
         {
-            Pass(0.05);
+            AdvanceTime(0.05);
         }
 
         for (var waited = 0.0; waited < seconds; waited += 0.5)
         {
-            Pass(0.5);
-            Due();
+            AdvanceTime(0.5);
+            StartDueProbes();
         }
 
-        return Conclude(outcome);
+        return CompleteProbe(outcome);
     }
 }

@@ -9,43 +9,46 @@ public sealed class RegistryTableCodecTests
     [InlineData(5, 0)]
     [InlineData(5, 6)]
     [InlineData(31, 100)]
-    public void A_table_comes_back_as_it_was(int bits, int nodes)
+    public void Table_round_trips(int bits, int nodeCount)
     {
-        var table = RegistryTableTests.Ring(bits, nodes);
-        var again = RegistryTableCodec.TryDecode(RegistryTableCodec.Encode(table), out var problem);
-        Assert.Null(problem);
-        Assert.NotNull(again);
-        Assert.Equal((table.Bits, table.Version, table.Draws), (again.Bits, again.Version, again.Draws));
-        Assert.Equal(table.Nodes, again.Nodes);
+        var table = RegistryTableTests.CreateTable(bits, nodeCount);
+        var decoded = RegistryTableCodec.TryDecode(RegistryTableCodec.Encode(table), out var error);
+        Assert.Null(error);
+        Assert.NotNull(decoded);
+        Assert.Equal(
+            (table.Bits, table.Version, table.IdGeneratorPosition),
+            (decoded.Bits, decoded.Version, decoded.IdGeneratorPosition)
+        );
+        Assert.Equal(table.Nodes, decoded.Nodes);
     }
 
     [Fact]
-    public void Each_damaged_byte_and_each_length_is_noticed()
+    public void Detects_every_corrupt_byte_and_wrong_length()
     {
-        var bytes = RegistryTableCodec.Encode(RegistryTableTests.Ring(5, 3));
+        var bytes = RegistryTableCodec.Encode(RegistryTableTests.CreateTable(5, 3));
         for (var i = 0; i < bytes.Length; i++)
         {
-            var damaged = bytes.ToArray();
-            damaged[i] ^= 0x40;
-            AssertRefused(damaged);
-            AssertRefused(bytes[..i]);
+            var corrupt = bytes.ToArray();
+            corrupt[i] ^= 0x40;
+            AssertRejected(corrupt);
+            AssertRejected(bytes[..i]);
         }
 
-        AssertRefused([.. bytes, 0]);
+        AssertRejected([.. bytes, 0]);
     }
 
     [Fact]
-    public void A_file_of_another_format_is_told_from_a_damaged_one()
+    public void Reports_an_unknown_format_version()
     {
-        var bytes = RegistryTableCodec.Encode(RegistryTable.Empty(5));
+        var bytes = RegistryTableCodec.Encode(RegistryTable.CreateEmpty(5));
         bytes[8]++;
-        RegistryTableCodec.TryDecode(bytes, out var problem);
-        Assert.Equal("its format is 2 and this program knows 1", problem);
+        RegistryTableCodec.TryDecode(bytes, out var error);
+        Assert.Equal("its format is 2 and this program knows 1", error);
     }
 
-    private static void AssertRefused(byte[] bytes)
+    private static void AssertRejected(byte[] bytes)
     {
-        Assert.Null(RegistryTableCodec.TryDecode(bytes, out var problem));
-        Assert.NotNull(problem);
+        Assert.Null(RegistryTableCodec.TryDecode(bytes, out var error));
+        Assert.NotNull(error);
     }
 }

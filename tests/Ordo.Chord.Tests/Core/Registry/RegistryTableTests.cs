@@ -6,22 +6,26 @@ namespace Ordo.Chord.Tests.Core.Registry;
 public sealed class RegistryTableTests
 {
     [Fact]
-    public void Six_nodes_of_the_published_session_have_their_ids_and_neighbours()
+    public void Six_nodes_get_the_IDs_and_neighbors_of_the_reference_session()
     {
-        var (ids, table, seen) = (new IdSequence(5), RegistryTable.Empty(5), new List<(int, int, int)>());
+        var (generator, table, actual) = (
+            new NodeIdGenerator(5),
+            RegistryTable.CreateEmpty(5),
+            new List<(int, int, int)>()
+        );
         for (var i = 0; i < 6; i++)
         {
-            table = table.With(ids, $"127.0.0.1:{5001 + i}", out var node);
-            seen.Add((node.Id, table.SuccessorOf(node).Id, table.PredecessorOf(node).Id));
+            table = table.WithNode(generator, $"127.0.0.1:{5001 + i}", out var node);
+            actual.Add((node.Id, table.GetSuccessor(node).Id, table.GetPredecessor(node).Id));
         }
 
-        Assert.Equal([(24, 24, 24), (26, 24, 24), (2, 24, 26), (16, 24, 2), (31, 2, 26), (25, 26, 24)], seen);
+        Assert.Equal([(24, 24, 24), (26, 24, 24), (2, 24, 26), (16, 24, 2), (31, 2, 26), (25, 26, 24)], actual);
         Assert.Equal([24, 26, 2, 16, 31, 25], table.Nodes.Select(node => node.Id));
     }
 
     [Fact]
-    public void Ten_nodes_have_ten_ids() =>
-        Assert.Equal([24, 26, 2, 16, 31, 25, 19, 30, 22, 13], Ring(5, 10).Nodes.Select(node => node.Id));
+    public void Ten_nodes_get_the_expected_IDs() =>
+        Assert.Equal([24, 26, 2, 16, 31, 25, 19, 30, 22, 13], CreateTable(5, 10).Nodes.Select(node => node.Id));
 
     [Theory]
     [InlineData(5, 24, new[] { 26, 31, 2, 16 })]
@@ -30,91 +34,94 @@ public sealed class RegistryTableTests
     [InlineData(2, 24, new[] { 26, 24 })]
     [InlineData(2, 26, new[] { 24 })]
     [InlineData(5, 31, new[] { 2, 16 })]
-    public void Fingers_stand_in_their_order_each_once(int nodes, int id, int[] expected)
+    public void Fingers_are_ordered_and_distinct(int nodeCount, int id, int[] expected)
     {
-        var table = Ring(5, nodes);
-        Assert.Equal(expected, table.FingersOf(table.Find(id)!).Select(node => node.Id));
+        var table = CreateTable(5, nodeCount);
+        Assert.Equal(expected, table.GetFingers(table.Find(id)!).Select(node => node.Id));
     }
 
     [Fact]
-    public void The_predecessor_lies_across_zero()
+    public void Predecessor_wraps_around_zero()
     {
-        var table = Ring(5, 5);
-        Assert.Equal(31, table.PredecessorOf(table.Find(2)!).Id);
+        var table = CreateTable(5, 5);
+        Assert.Equal(31, table.GetPredecessor(table.Find(2)!).Id);
     }
 
     [Theory]
     [InlineData(1)]
     [InlineData(3)]
     [InlineData(10)]
-    public void A_ring_takes_a_node_for_each_place_and_no_more(int bits)
+    public void Ring_accepts_exactly_one_node_per_ID(int bits)
     {
-        var table = Ring(bits, 1 << bits);
+        var table = CreateTable(bits, 1 << bits);
         Assert.True(table.IsFull);
         Assert.Equal(Enumerable.Range(0, 1 << bits), table.Nodes.Select(node => node.Id).Order());
-        Assert.Throws<InvalidOperationException>(() => table.With(new IdSequence(bits), "late:1", out _));
+        Assert.Throws<InvalidOperationException>(() => table.WithNode(new NodeIdGenerator(bits), "late:1", out _));
     }
 
     [Fact]
-    public void Fingers_and_neighbours_are_those_of_a_walk_around_the_ring()
+    public void Fingers_and_neighbors_match_a_linear_search()
     {
         var random = new Random(TestSeed.Get());
-        var (bits, ids) = (7, new IdSequence(7));
-        var table = RegistryTable.Empty(bits);
+        var (bits, generator) = (7, new NodeIdGenerator(7));
+        var table = RegistryTable.CreateEmpty(bits);
         for (var step = 0; step < 400; step++)
         {
             table =
                 table.IsFull || (table.Nodes.Count > 1 && random.Next(3) == 0)
-                    ? table.Without(table.Nodes[random.Next(table.Nodes.Count)].Id)!
-                    : table.With(ids, $"h:{step + 1}", out _);
+                    ? table.WithoutNode(table.Nodes[random.Next(table.Nodes.Count)].Id)!
+                    : table.WithNode(generator, $"h:{step + 1}", out _);
             var node = table.Nodes[random.Next(table.Nodes.Count)];
-            Assert.Equal(Walk(table, node.Id + 1, +1), table.SuccessorOf(node));
-            Assert.Equal(Walk(table, node.Id - 1, -1), table.PredecessorOf(node));
-            var fingers = Enumerable.Range(0, bits).Select(i => Walk(table, node.Id + (1 << i), +1)).Distinct();
-            Assert.Equal(fingers, table.FingersOf(node));
+            Assert.Equal(FindNearestNode(table, node.Id + 1, +1), table.GetSuccessor(node));
+            Assert.Equal(FindNearestNode(table, node.Id - 1, -1), table.GetPredecessor(node));
+            var fingers = Enumerable
+                .Range(0, bits)
+                .Select(i => FindNearestNode(table, node.Id + (1 << i), +1))
+                .Distinct();
+            Assert.Equal(fingers, table.GetFingers(node));
         }
     }
 
     [Fact]
-    public void An_id_that_became_free_waits_for_its_turn()
+    public void Freed_ID_is_not_reused_immediately()
     {
-        var ids = new IdSequence(5);
-        var table = RegistryTable.Empty(5).With(ids, "a:1", out var first);
-        table = table.Without(first.Id)!.With(ids, "b:1", out var second);
+        var generator = new NodeIdGenerator(5);
+        var table = RegistryTable.CreateEmpty(5).WithNode(generator, "a:1", out var first);
+        table = table.WithoutNode(first.Id)!.WithNode(generator, "b:1", out var second);
         Assert.Equal((24, 26), (first.Id, second.Id));
     }
 
     [Fact]
-    public void Each_change_is_a_version_and_leaves_the_table_before_it_as_it_was()
+    public void Each_change_increments_the_version_and_leaves_the_old_table_unchanged()
     {
-        var before = Ring(5, 3);
-        var after = before.Without(26)!;
+        var before = CreateTable(5, 3);
+        var after = before.WithoutNode(26)!;
         Assert.Equal((3ul, 4ul), (before.Version, after.Version));
         Assert.NotNull(before.Find(26));
         Assert.Null(after.Find(26));
-        Assert.Null(after.Without(26));
+        Assert.Null(after.WithoutNode(26));
         Assert.Null(after.Find(-1));
     }
 
-    internal static RegistryTable Ring(int bits, int nodes)
+    internal static RegistryTable CreateTable(int bits, int nodeCount)
     {
-        var (ids, table) = (new IdSequence(bits), RegistryTable.Empty(bits));
-        for (var i = 0; i < nodes; i++)
+        var (generator, table) = (new NodeIdGenerator(bits), RegistryTable.CreateEmpty(bits));
+        for (var i = 0; i < nodeCount; i++)
         {
-            table = table.With(ids, $"127.0.0.1:{5001 + i}", out _);
+            table = table.WithNode(generator, $"127.0.0.1:{5001 + i}", out _);
         }
 
         return table;
     }
 
-    private static RegisteredNode Walk(RegistryTable table, int place, int step)
+    private static RegisteredNode FindNearestNode(RegistryTable table, int id, int direction)
     {
         var size = 1 << table.Bits;
-        while (table.Find(((place % size) + size) % size) is null)
+        while (table.Find(((id % size) + size) % size) is null)
         {
-            place += step;
+            id += direction;
         }
 
-        return table.Find(((place % size) + size) % size)!;
+        return table.Find(((id % size) + size) % size)!;
     }
 }

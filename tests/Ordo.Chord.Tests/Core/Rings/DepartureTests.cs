@@ -8,37 +8,37 @@ namespace Ordo.Chord.Tests.Core.Rings;
 /// <summary>Nodes that leave at awkward moments either hand over every key or report that they could not.</summary>
 public sealed class DepartureTests
 {
-    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(30);
-    private static readonly TimeSpan Step = TimeSpan.FromMilliseconds(1);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(1);
 
     private static IEnumerable<ulong> Seeds =>
-        TestSeed.Range(TestRun.Rounds(defaultTier: 20, higherTiers: 200), variableCount: 0);
+        TestSeed.GetSeeds(TestRun.ChooseRounds(defaultTier: 20, higherTiers: 200), variableCount: 0);
 
     [Theory]
     [InlineData(1, 1)]
     [InlineData(3, 1)]
     [InlineData(3, 3)]
     [InlineData(6, 3)]
-    public void No_key_is_lost_when_all_old_nodes_leave_right_after_a_join(int oldNodes, int replicas)
+    public void No_key_is_lost_when_all_old_nodes_leave_right_after_a_join(int oldNodeCount, int replicas)
     {
         foreach (var seed in Seeds)
         {
-            var ring = new SmallWorld(new ChordOptions(RingSpace.Sha1) { Replicas = replicas }, seed);
-            var old = ring.Grow(oldNodes);
-            var keys = ring.Save(old[0], 20);
-            var joiner = ring.Join(old[0], RingSpace.Sha1.PlaceOf($"joiner {seed}"));
-            Assert.True(ring.World.RunUntil(() => joiner.IsOnRing, Limit, Step));
-            ring.World.Run(TimeSpan.FromMilliseconds(ring.World.Random.Below(10)));
+            var ring = new SimulatedRingHarness(new ChordOptions(IdSpace.Sha1) { ReplicationFactor = replicas }, seed);
+            var existingNodes = ring.CreateNodes(oldNodeCount);
+            var keys = ring.SaveKeys(existingNodes[0], 20);
+            var joiner = ring.Join(existingNodes[0], IdSpace.Sha1.HashKey($"joiner {seed}"));
+            Assert.True(ring.World.RunUntil(() => joiner.IsOnRing, Timeout, PollInterval));
+            ring.World.RunFor(TimeSpan.FromMilliseconds(ring.World.Random.Next(10)));
 
-            LeaveTogether(ring, old);
+            LeaveTogether(ring, existingNodes);
 
-            ring.Settle();
+            ring.RunUntilStable();
             Assert.True(
-                joiner.Machine.Store.Texts == keys.Count,
-                $"seed {seed}: {joiner.Machine.Store.Texts} keys are left"
+                joiner.Machine.Store.LiveKeyCount == keys.Count,
+                $"seed {seed}: {joiner.Machine.Store.LiveKeyCount} keys are left"
             );
-            Assert.All(old, node => Assert.Null(node.Machine.LeaveProblem));
-            ring.AssertAllThere(joiner, keys);
+            Assert.All(existingNodes, node => Assert.Null(node.Machine.LeaveError));
+            ring.AssertAllKeysReadable(joiner, keys);
         }
     }
 
@@ -47,25 +47,25 @@ public sealed class DepartureTests
     {
         foreach (var seed in Seeds)
         {
-            var ring = new SmallWorld(
-                new ChordOptions(new RingSpace(16, KeyHash.Sha1)) { TableIsGiven = true, Replicas = 1 },
+            var ring = new SimulatedRingHarness(
+                new ChordOptions(new IdSpace(16, KeyHashAlgorithm.Sha1)) { UsesRegistry = true, ReplicationFactor = 1 },
                 seed
             );
-            var registry = new SimRegistry(ring.World);
-            var nodes = Enumerable.Range(0, 5).Select(_ => ring.World.Add()).ToList();
+            var registry = new SimulatedRegistry(ring.World);
+            var nodes = Enumerable.Range(0, 5).Select(_ => ring.World.AddNode()).ToList();
             nodes.ForEach(node => registry.Register(node));
-            ring.Settle();
-            var keys = ring.Save(nodes[0], 20);
-            var survivor = nodes[ring.World.Random.Below(nodes.Count)];
+            ring.RunUntilStable();
+            var keys = ring.SaveKeys(nodes[0], 20);
+            var survivor = nodes[ring.World.Random.Next(nodes.Count)];
             nodes.Remove(survivor);
 
             LeaveTogether(ring, nodes);
 
             nodes.ForEach(registry.Deregister);
-            ring.Settle();
+            ring.RunUntilStable();
             Assert.True(
-                survivor.Machine.Store.Texts == keys.Count,
-                $"seed {seed}: {survivor.Machine.Store.Texts} keys are left"
+                survivor.Machine.Store.LiveKeyCount == keys.Count,
+                $"seed {seed}: {survivor.Machine.Store.LiveKeyCount} keys are left"
             );
         }
     }
@@ -78,16 +78,19 @@ public sealed class DepartureTests
     {
         foreach (var seed in Seeds)
         {
-            var ring = new SmallWorld(new ChordOptions(RingSpace.Sha1) { Replicas = 1 }, seed);
-            var nodes = ring.Grow(count);
-            var keys = ring.Save(nodes[0], 20);
+            var ring = new SimulatedRingHarness(new ChordOptions(IdSpace.Sha1) { ReplicationFactor = 1 }, seed);
+            var nodes = ring.CreateNodes(count);
+            var keys = ring.SaveKeys(nodes[0], 20);
             var start = ring.World.Now;
 
             LeaveTogether(ring, nodes);
 
-            Assert.True(nodes.TrueForAll(node => node.Machine.LeaveProblem is null), $"seed {seed}");
+            Assert.True(nodes.TrueForAll(node => node.Machine.LeaveError is null), $"seed {seed}");
             Assert.True(ring.World.Now - start < TimeSpan.FromSeconds(2), $"seed {seed}: {ring.World.Now - start}");
-            Assert.Equal(keys.Count, Assert.Single(nodes, node => node.Machine.Range.IsWholeRing).Machine.Store.Texts);
+            Assert.Equal(
+                keys.Count,
+                Assert.Single(nodes, node => node.Machine.Range.IsWholeRing).Machine.Store.LiveKeyCount
+            );
         }
     }
 
@@ -96,15 +99,15 @@ public sealed class DepartureTests
     [InlineData(20)]
     public void A_node_that_is_cut_off_reports_that_its_keys_were_not_handed_over(int secondsBeforeLeaving)
     {
-        var ring = new SmallWorld();
-        var nodes = ring.Grow(3);
-        ring.Save(nodes[0], 20);
-        nodes[0].Host.Side = 1;
-        ring.World.Run(TimeSpan.FromSeconds(secondsBeforeLeaving));
+        var ring = new SimulatedRingHarness();
+        var nodes = ring.CreateNodes(3);
+        ring.SaveKeys(nodes[0], 20);
+        nodes[0].Host.PartitionSide = 1;
+        ring.World.RunFor(TimeSpan.FromSeconds(secondsBeforeLeaving));
 
         LeaveTogether(ring, [nodes[0]]);
 
-        Assert.Equal("no other node was reachable after 10 s", nodes[0].Machine.LeaveProblem);
+        Assert.Equal("no other node was reachable after 10 s", nodes[0].Machine.LeaveError);
     }
 
     [Theory]
@@ -117,16 +120,16 @@ public sealed class DepartureTests
         int secondsBeforeLeaving
     )
     {
-        var ring = new SmallWorld(new ChordOptions(RingSpace.Sha1) { Replicas = 1 });
-        var nodes = PerfectRing.Build(ring.World, hosts: 6).ToList();
-        ring.Save(nodes[0], 50);
+        var ring = new SimulatedRingHarness(new ChordOptions(IdSpace.Sha1) { ReplicationFactor = 1 });
+        var nodes = StableRingBuilder.Build(ring.World, hosts: 6).ToList();
+        ring.SaveKeys(nodes[0], 50);
         var group = nodes[..groupSize];
-        group.ForEach(node => node.Host.Side = 1);
-        ring.World.Run(TimeSpan.FromSeconds(secondsBeforeLeaving));
+        group.ForEach(node => node.Host.PartitionSide = 1);
+        ring.World.RunFor(TimeSpan.FromSeconds(secondsBeforeLeaving));
 
         LeaveTogether(ring, group);
 
-        Assert.Contains(group, node => node.Machine.LeaveProblem == "no other node was reachable after 10 s");
+        Assert.Contains(group, node => node.Machine.LeaveError == "no other node was reachable after 10 s");
     }
 
     [Theory]
@@ -134,53 +137,53 @@ public sealed class DepartureTests
     [InlineData(4)]
     public void A_group_that_has_formed_its_own_ring_hands_its_keys_to_the_nodes_that_stay(int groupSize)
     {
-        var ring = new SmallWorld(new ChordOptions(RingSpace.Sha1) { Replicas = 1 });
-        var nodes = PerfectRing.Build(ring.World, hosts: 6).ToList();
-        var keys = ring.Save(nodes[0], 50);
+        var ring = new SimulatedRingHarness(new ChordOptions(IdSpace.Sha1) { ReplicationFactor = 1 });
+        var nodes = StableRingBuilder.Build(ring.World, hosts: 6).ToList();
+        var keys = ring.SaveKeys(nodes[0], 50);
         var group = nodes[..groupSize];
-        group.ForEach(node => node.Host.Side = 1);
-        ring.World.Run(TimeSpan.FromSeconds(20));
+        group.ForEach(node => node.Host.PartitionSide = 1);
+        ring.World.RunFor(TimeSpan.FromSeconds(20));
         Assert.Equal(group[0].Self, group[^1].Machine.Table.Successor);
-        ring.World.Heal();
+        ring.World.HealPartition();
 
         LeaveTogether(ring, group);
 
-        Assert.All(group, node => Assert.Null(node.Machine.LeaveProblem));
-        ring.Settle();
-        ring.AssertAllThere(nodes[^1], keys);
+        Assert.All(group, node => Assert.Null(node.Machine.LeaveError));
+        ring.RunUntilStable();
+        ring.AssertAllKeysReadable(nodes[^1], keys);
     }
 
     [Fact]
     public void A_leaving_node_finds_a_host_that_only_an_earlier_leaver_knew()
     {
         // With one successor and no fingers, each node knows only its two neighbors.
-        var options = new ChordOptions(RingSpace.Sha1)
+        var options = new ChordOptions(IdSpace.Sha1)
         {
-            Replicas = 1,
-            Successors = 1,
-            FingerInterval = TimeSpan.FromHours(1),
+            ReplicationFactor = 1,
+            SuccessorListLength = 1,
+            FixFingersInterval = TimeSpan.FromHours(1),
         };
-        var ring = new SmallWorld(options);
-        var nodes = Enumerable.Range(0, 4).Select(_ => ring.World.Add()).OrderBy(node => node.Self.Id).ToList();
+        var ring = new SimulatedRingHarness(options);
+        var nodes = Enumerable.Range(0, 4).Select(_ => ring.World.AddNode()).OrderBy(node => node.Self.Id).ToList();
         for (var i = 0; i < nodes.Count; i++)
         {
             var (predecessor, successor) = (nodes[(i + 3) % 4].Self, nodes[(i + 1) % 4].Self);
-            nodes[i].Do((machine, now) => machine.Place(now, predecessor, [successor], []));
+            nodes[i].Execute((machine, now) => machine.InitializeRoutingTable(now, predecessor, [successor], []));
         }
 
         var (survivor, first, second, crashed) = (nodes[0], nodes[1], nodes[2], nodes[3]);
-        ring.Save(survivor, 50);
-        var expectedKeys = 50 - crashed.Machine.Store.Texts;
-        survivor.Host.Side = 1;
-        ring.World.Kill(crashed.Host, refuses: true);
-        ring.World.Run(TimeSpan.FromSeconds(20));
+        ring.SaveKeys(survivor, 50);
+        var expectedKeys = 50 - crashed.Machine.Store.LiveKeyCount;
+        survivor.Host.PartitionSide = 1;
+        ring.World.Kill(crashed.Host, resetsConnections: true);
+        ring.World.RunFor(TimeSpan.FromSeconds(20));
         LeaveTogether(ring, [first]);
-        ring.World.Heal();
+        ring.World.HealPartition();
 
         LeaveTogether(ring, [second]);
 
-        Assert.Null(second.Machine.LeaveProblem);
-        Assert.Equal(expectedKeys, survivor.Machine.Store.Texts);
+        Assert.Null(second.Machine.LeaveError);
+        Assert.Equal(expectedKeys, survivor.Machine.Store.LiveKeyCount);
     }
 
     [Theory]
@@ -188,45 +191,45 @@ public sealed class DepartureTests
     [InlineData(false)]
     public void A_join_does_not_make_a_node_that_is_cut_off_the_last_one(bool joinsInOwnRange)
     {
-        var ring = new SmallWorld();
-        var nodes = PerfectRing.Build(ring.World, hosts: 2);
-        ring.Save(nodes[0], 20);
-        nodes[1].Host.Side = 1;
-        ring.World.Run(TimeSpan.FromSeconds(10));
+        var ring = new SimulatedRingHarness();
+        var nodes = StableRingBuilder.Build(ring.World, hosts: 2);
+        ring.SaveKeys(nodes[0], 20);
+        nodes[1].Host.PartitionSide = 1;
+        ring.World.RunFor(TimeSpan.FromSeconds(10));
         var joiner = ring.Join(nodes[0], nodes[joinsInOwnRange ? 0 : 1].Self.Id - RingId.PowerOfTwo(0));
-        ring.World.Run(TimeSpan.FromSeconds(10));
+        ring.World.RunFor(TimeSpan.FromSeconds(10));
         Assert.True(joiner.IsOnRing);
 
         LeaveTogether(ring, [nodes[0]]);
         LeaveTogether(ring, [joiner]);
 
-        Assert.Equal("no other node was reachable after 10 s", joiner.Machine.LeaveProblem);
+        Assert.Equal("no other node was reachable after 10 s", joiner.Machine.LeaveError);
     }
 
     [Theory]
     [InlineData(1)]
     [InlineData(3)]
-    public void No_node_is_the_last_one_while_a_node_that_was_joining_is_cut_off(int oldNodes)
+    public void No_node_is_the_last_one_while_a_node_that_was_joining_is_cut_off(int oldNodeCount)
     {
-        var ring = new SmallWorld();
-        var old = ring.Grow(oldNodes);
-        ring.Save(old[0], 20);
-        var joiner = ring.World.Add();
+        var ring = new SimulatedRingHarness();
+        var existingNodes = ring.CreateNodes(oldNodeCount);
+        ring.SaveKeys(existingNodes[0], 20);
+        var joiner = ring.World.AddNode();
 
         // The joiner enters the ring, but its first Notify is lost, and so is everything after it.
         ring.World.Network.OnSent = envelope =>
         {
-            if (envelope.From == joiner.Self && envelope.Message is Notify)
+            if (envelope.From == joiner.Self && envelope.Message is NotifyRequest)
             {
-                joiner.Host.Side = 1;
+                joiner.Host.PartitionSide = 1;
             }
         };
-        joiner.Join(old[0].Self);
-        Assert.True(ring.World.RunUntil(() => joiner.IsOnRing, Limit, Step));
+        joiner.Join(existingNodes[0].Self);
+        Assert.True(ring.World.RunUntil(() => joiner.IsOnRing, Timeout, PollInterval));
 
-        LeaveTogether(ring, old);
+        LeaveTogether(ring, existingNodes);
 
-        Assert.Contains(old, node => node.Machine.LeaveProblem == "no other node was reachable after 10 s");
+        Assert.Contains(existingNodes, node => node.Machine.LeaveError == "no other node was reachable after 10 s");
     }
 
     [Fact]
@@ -234,7 +237,7 @@ public sealed class DepartureTests
     {
         foreach (var seed in Seeds)
         {
-            var violation = Record.Exception(() => MassDeparture.Run(seed));
+            var violation = Record.Exception(() => MassDepartureScenario.Run(seed));
             Assert.True(violation is null, $"seed {seed}: {violation}");
         }
     }
@@ -242,92 +245,100 @@ public sealed class DepartureTests
     [Fact]
     public void A_whole_ring_stops_without_an_error_a_minute_after_a_crash()
     {
-        var ring = new SmallWorld();
-        var nodes = ring.Grow(4);
-        ring.Save(nodes[0], 20);
-        ring.World.Kill(nodes[3].Host, refuses: true);
-        ring.World.Run(TimeSpan.FromSeconds(65));
+        var ring = new SimulatedRingHarness();
+        var nodes = ring.CreateNodes(4);
+        ring.SaveKeys(nodes[0], 20);
+        ring.World.Kill(nodes[3].Host, resetsConnections: true);
+        ring.World.RunFor(TimeSpan.FromSeconds(65));
 
         LeaveTogether(ring, nodes[..3]);
 
-        Assert.All(nodes, node => Assert.Null(node.Machine.LeaveProblem));
+        Assert.All(nodes, node => Assert.Null(node.Machine.LeaveError));
     }
 
     [Fact]
     public void A_node_that_is_cut_off_briefly_hands_over_its_keys_afterward()
     {
-        var ring = new SmallWorld(new ChordOptions(RingSpace.Sha1) { Replicas = 1 });
-        var nodes = ring.Grow(3);
-        var keys = ring.Save(nodes[0], 50);
-        nodes[0].Host.Side = 1;
-        ring.World.Events.After(TimeSpan.FromSeconds(5), ring.World.Heal);
+        var ring = new SimulatedRingHarness(new ChordOptions(IdSpace.Sha1) { ReplicationFactor = 1 });
+        var nodes = ring.CreateNodes(3);
+        var keys = ring.SaveKeys(nodes[0], 50);
+        nodes[0].Host.PartitionSide = 1;
+        ring.World.Events.ScheduleAfter(TimeSpan.FromSeconds(5), ring.World.HealPartition);
 
         LeaveTogether(ring, [nodes[0]]);
 
-        Assert.Null(nodes[0].Machine.LeaveProblem);
-        ring.Settle();
-        ring.AssertAllThere(nodes[1], keys);
+        Assert.Null(nodes[0].Machine.LeaveError);
+        ring.RunUntilStable();
+        ring.AssertAllKeysReadable(nodes[1], keys);
     }
 
     [Fact]
     public void A_node_whose_successor_is_full_reports_that_its_keys_were_not_handed_over()
     {
-        var ring = new SmallWorld(new ChordOptions(RingSpace.Sha1) { Replicas = 1, MaxStoreBytes = 10_000 });
-        var nodes = ring.Grow(2);
+        var ring = new SimulatedRingHarness(
+            new ChordOptions(IdSpace.Sha1) { ReplicationFactor = 1, MaxStoreBytes = 10_000 }
+        );
+        var nodes = ring.CreateNodes(2);
         foreach (var node in nodes)
         {
-            var key = Enumerable.Range(0, 1000).Select(i => $"key {i}").First(each => ring.OwnerOf(each) == node);
-            Assert.Equal(OutcomeKind.Done, ring.Do(node, OperationKind.Save, key, new string('x', 6_000)).Kind);
+            var key = Enumerable
+                .Range(0, 1000)
+                .Select(i => $"key {i}")
+                .First(candidate => ring.FindOwner(candidate) == node);
+            Assert.Equal(
+                OutcomeKind.Success,
+                ring.Execute(node, OperationKind.PutIfAbsent, key, new string('x', 6_000)).Kind
+            );
         }
 
         LeaveTogether(ring, [nodes[0]]);
 
-        Assert.NotNull(nodes[0].Machine.LeaveProblem);
-        Assert.Contains(nodes[1].Self.Address, nodes[0].Machine.LeaveProblem, StringComparison.Ordinal);
+        Assert.NotNull(nodes[0].Machine.LeaveError);
+        Assert.Contains(nodes[1].Self.Address, nodes[0].Machine.LeaveError, StringComparison.Ordinal);
     }
 
     [Fact]
     public void Joins_that_never_finish_do_not_prevent_the_handover()
     {
-        var ring = new SmallWorld(new ChordOptions(RingSpace.Sha1) { Replicas = 1 });
-        var nodes = ring.Grow(3);
-        var keys = ring.Save(nodes[0], 50);
+        var ring = new SimulatedRingHarness(new ChordOptions(IdSpace.Sha1) { ReplicationFactor = 1 });
+        var nodes = ring.CreateNodes(3);
+        var keys = ring.SaveKeys(nodes[0], 50);
         var leaver = nodes[0];
-        var request = new FetchRange(1, leaver.Machine.Range.Start, leaver.Self.Id, null);
-        var envelope = new Envelope(NodeRef.At("10.9.9.9:1"), leaver.Self, request);
+        var request = new FetchRangeRequest(1, leaver.Machine.Range.Start, leaver.Self.Id, null);
+        var envelope = new Envelope(NodeRef.FromAddress("10.9.9.9:1"), leaver.Self, request);
         leaver.Receive(envelope);
         for (var second = 1; second < 15; second++)
         {
-            ring.World.Events.After(TimeSpan.FromSeconds(second), () => leaver.Host.Receive(envelope));
+            ring.World.Events.ScheduleAfter(TimeSpan.FromSeconds(second), () => leaver.Host.Receive(envelope));
         }
 
         LeaveTogether(ring, [leaver]);
 
-        Assert.Null(leaver.Machine.LeaveProblem);
-        ring.Settle();
-        ring.AssertAllThere(nodes[1], keys);
+        Assert.Null(leaver.Machine.LeaveError);
+        ring.RunUntilStable();
+        ring.AssertAllKeysReadable(nodes[1], keys);
     }
 
     /// <summary>Lets nodes leave at the same instant, and ends each process shortly after it has left.</summary>
-    private static void LeaveTogether(SmallWorld ring, List<SimNode> nodes)
+    private static void LeaveTogether(SimulatedRingHarness ring, List<SimulatedChordNode> nodes)
     {
         nodes.ForEach(node => node.Leave());
-        var running = new List<SimNode>(nodes);
+        var running = new List<SimulatedChordNode>(nodes);
         var allHaveLeft = ring.World.RunUntil(
             () =>
             {
-                foreach (var node in running.FindAll(node => node.Machine.Standing == Standing.Gone))
+                foreach (var node in running.FindAll(node => node.Machine.State == NodeState.Left))
                 {
                     running.Remove(node);
-                    ring.World.Events.After(TimeSpan.FromMilliseconds(10), () =>
-                        ring.World.Kill(node.Host, refuses: true)
+                    ring.World.Events.ScheduleAfter(TimeSpan.FromMilliseconds(10), () =>
+                        ring.World.Kill(node.Host, resetsConnections: true)
                     );
                 }
 
-                return !nodes.Exists(node => node.Exists);
+                return !nodes.Exists(node => node.IsAlive);
             },
-            Limit,
-            Step
+            Timeout,
+            PollInterval
         );
         Assert.True(allHaveLeft, $"seed {ring.World.Seed}: some nodes are still leaving");
     }

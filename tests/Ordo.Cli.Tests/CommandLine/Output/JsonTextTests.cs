@@ -5,7 +5,7 @@ namespace Ordo.CommandLine.Tests.Output;
 /// <summary>What a server of another version does not tell is shown as "-", and never an exception.</summary>
 public sealed class JsonTextTests
 {
-    private static readonly JsonElement Answer = JsonElement.Parse(
+    private static readonly JsonElement Response = JsonElement.Parse(
         """{ "name": "invoices", "last": 7, "leader": null, "members": [1, 2] }"""
     );
 
@@ -14,21 +14,21 @@ public sealed class JsonTextTests
     [InlineData("last", "7")]
     [InlineData("leader", "-")]
     [InlineData("term", "-")]
-    public void A_property_is_shown_as_text(string property, string expected) =>
-        Assert.Equal(expected, Answer.Text(property));
+    public void Formats_a_property_as_text_or_a_dash_if_missing(string property, string expected) =>
+        Assert.Equal(expected, Response.GetDisplayText(property));
 
     [Theory]
     [InlineData("members", 2)]
     [InlineData("name", 0)]
     [InlineData("term", 0)]
-    public void A_list_is_empty_where_there_is_none(string property, int expected) =>
-        Assert.Equal(expected, Answer.List(property).Count());
+    public void Returns_array_items_or_none_if_the_property_is_not_an_array(string property, int expected) =>
+        Assert.Equal(expected, Response.GetArrayItems(property).Count());
 
     [Fact]
-    public void What_is_no_object_has_no_properties()
+    public void Treats_properties_of_a_non_object_as_missing()
     {
         var number = JsonElement.Parse("7");
-        Assert.Equal("-", number.Text("name"));
-        Assert.Empty(number.List("members"));
+        Assert.Equal("-", number.GetDisplayText("name"));
+        Assert.Empty(number.GetArrayItems("members"));
     }
 }

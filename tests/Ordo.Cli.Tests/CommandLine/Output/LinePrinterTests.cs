@@ -5,82 +5,90 @@ namespace Ordo.CommandLine.Tests.Output;
 /// <summary>Lines for a reader that is slow.</summary>
 public sealed class LinePrinterTests
 {
-    private const int Waiting = 10;
+    private const int QueueCapacity = 10;
 
     private static readonly LinePrinterOptions Options = new()
     {
-        MaxWaiting = Waiting,
-        Lost = lost => string.Create(CultureInfo.InvariantCulture, $"lost {lost}"),
+        MaxQueuedLines = QueueCapacity,
+        FormatDropNotice = droppedCount => string.Create(CultureInfo.InvariantCulture, $"lost {droppedCount}"),
         CloseTimeout = TimeSpan.FromMinutes(2),
     };
 
     [Fact]
-    public async Task Lines_for_people_push_the_oldest_ones_out_and_their_number_is_told()
+    public async Task Full_queue_drops_the_oldest_lines_and_reports_the_count()
     {
-        var lines = await PrintToSlowReaderAsync(Options, 1 + Waiting + 5);
-        Assert.Equal(["0", "lost 5", .. Enumerable.Range(6, Waiting).Select(Line)], lines);
+        var lines = await PrintToBlockedWriterAsync(Options, 1 + QueueCapacity + 5);
+        Assert.Equal(["0", "lost 5", .. Enumerable.Range(6, QueueCapacity).Select(FormatLine)], lines);
     }
 
     [Fact]
-    public async Task Lines_for_programs_keep_their_place_and_the_number_of_those_without_room_is_told()
+    public async Task DropNewest_drops_new_lines_and_reports_the_count()
     {
-        var lines = await PrintToSlowReaderAsync(Options with { KeepsOldest = true }, 1 + Waiting + 5);
-        Assert.Equal(["0", "lost 5", .. Enumerable.Range(1, Waiting).Select(Line)], lines);
+        var lines = await PrintToBlockedWriterAsync(Options with { DropNewest = true }, 1 + QueueCapacity + 5);
+        Assert.Equal(["0", "lost 5", .. Enumerable.Range(1, QueueCapacity).Select(FormatLine)], lines);
     }
 
     [Fact]
-    public async Task Nothing_is_told_where_nothing_is_lost_or_nobody_asks()
+    public async Task Prints_no_drop_notice_without_drops_or_without_a_formatter()
     {
-        Assert.Equal(Enumerable.Range(0, 1 + Waiting).Select(Line), await PrintToSlowReaderAsync(Options, 1 + Waiting));
-        Assert.Equal(1 + Waiting, (await PrintToSlowReaderAsync(Options with { Lost = null }, 2 + Waiting)).Length);
+        Assert.Equal(
+            Enumerable.Range(0, 1 + QueueCapacity).Select(FormatLine),
+            await PrintToBlockedWriterAsync(Options, 1 + QueueCapacity)
+        );
+        Assert.Equal(
+            1 + QueueCapacity,
+            (await PrintToBlockedWriterAsync(Options with { FormatDropNotice = null }, 2 + QueueCapacity)).Length
+        );
     }
 
     [Fact]
-    public async Task A_reader_that_takes_nothing_holds_up_the_end_no_longer_than_is_allowed()
+    public async Task Blocked_output_delays_disposal_only_until_the_close_timeout()
     {
-        using var reader = new SlowReader();
-        await using (var printer = new LinePrinter(reader, Options with { CloseTimeout = TimeSpan.Zero }))
+        using var writer = new BlockingWriter();
+        await using (var printer = new LinePrinter(writer, Options with { CloseTimeout = TimeSpan.Zero }))
         {
             printer.Print("0");
         }
 
-        reader.Release();
+        writer.Release();
     }
 
-    private static string Line(int number) => number.ToString(CultureInfo.InvariantCulture);
+    private static string FormatLine(int number) => number.ToString(CultureInfo.InvariantCulture);
 
     /// <summary>Prints lines of which the reader takes the first, and the others once all are printed.</summary>
-    private static async Task<string[]> PrintToSlowReaderAsync(LinePrinterOptions options, int count)
+    private static async Task<string[]> PrintToBlockedWriterAsync(LinePrinterOptions options, int count)
     {
-        using var reader = new SlowReader();
-        await using (var printer = new LinePrinter(reader, options))
+        using var writer = new BlockingWriter();
+        await using (var printer = new LinePrinter(writer, options))
         {
-            printer.Print(Line(0));
-            await reader.HasFirst;
+            printer.Print(FormatLine(0));
+            await writer.FirstWriteStarted;
             for (var number = 1; number < count; number++)
             {
-                printer.Print(Line(number));
+                printer.Print(FormatLine(number));
             }
 
-            reader.Release();
+            writer.Release();
         }
 
-        return reader.ToString().Split(Environment.NewLine, StringSplitOptions.RemoveEmptyEntries);
+        return writer.ToString().Split(Environment.NewLine, StringSplitOptions.RemoveEmptyEntries);
     }
 
     /// <summary>Takes no line before it is released.</summary>
-    private sealed class SlowReader : StringWriter
+    private sealed class BlockingWriter : StringWriter
     {
-        private readonly TaskCompletionSource _hasFirst = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        private readonly TaskCompletionSource _firstWriteStarted = new(
+            TaskCreationOptions.RunContinuationsAsynchronously
+        );
         private readonly TaskCompletionSource _released = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-        public Task HasFirst => _hasFirst.Task;
+        public Task FirstWriteStarted => _firstWriteStarted.Task;
 
         public void Release() => _released.TrySetResult();
 
         public override void WriteLine(string? value)
         {
-            _hasFirst.TrySetResult();
+            _firstWriteStarted.TrySetResult();
             _released.Task.GetAwaiter().GetResult(); // A writer has no other way to be slow.
             base.WriteLine(value);
         }

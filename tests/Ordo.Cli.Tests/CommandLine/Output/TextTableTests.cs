@@ -4,11 +4,11 @@ namespace Ordo.CommandLine.Tests.Output;
 public sealed class TextTableTests
 {
     [Fact]
-    public void Redirected_columns_are_as_wide_as_their_widest_text_and_lines_end_without_blanks()
+    public void Plain_output_pads_columns_and_trims_trailing_spaces()
     {
         var table = new TextTable("Member", "Role");
-        table.Add("1", "follower");
-        table.Add("12345678", "");
+        table.AddRow("1", "follower");
+        table.AddRow("12345678", "");
         using var output = new StringWriter { NewLine = "\n" };
         table.WritePlain(output);
         Assert.Equal("Member    Role\n1         follower\n12345678\n", output.ToString());

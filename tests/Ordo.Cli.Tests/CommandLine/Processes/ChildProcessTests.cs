@@ -6,9 +6,13 @@ public sealed class ChildProcessTests
     [InlineData(139, "killed by signal 11", false)]
     [InlineData(2, "exit code 2", true)]
     [InlineData(0, "exit code 0", false)]
-    public void The_end_of_a_process_is_told_in_words(int exitCode, string words, bool hasToldWhy)
+    public void Exit_describes_the_code_or_signal_and_whether_an_error_was_reported(
+        int exitCode,
+        string description,
+        bool hasReportedError
+    )
     {
-        var end = new ChildEnd(exitCode, LastError: null);
-        Assert.Equal((words, hasToldWhy), ($"{end}", end.HasToldWhy));
+        var exit = new ChildExit(exitCode, LastErrorLine: null);
+        Assert.Equal((description, hasReportedError), ($"{exit}", exit.HasReportedError));
     }
 }

@@ -15,81 +15,85 @@ internal sealed class RandomSchedule
     private const int MaxPackets = 300;
 
     private readonly SeededRandom _random;
-    private readonly MemberCluster _cluster;
-    private readonly BarriersCover _barriers;
-    private readonly CommittedLedger _ledger = new();
-    private readonly ScheduleTotals _totals;
-    private readonly (string Kind, int Weight, Action Act)[] _actions;
-    private readonly int _weight;
-    private long _ticket;
-    private long _commands;
+    private readonly RaftTestCluster _cluster;
+    private readonly ReadBarrierChecker _barrierChecker;
+    private readonly CommitSafetyChecker _commitChecker = new();
+    private readonly ScheduleStatistics _statistics;
+    private readonly (string Kind, int Weight, Action Run)[] _actions;
+    private readonly int _totalWeight;
+    private long _lastTicket;
+    private long _commandCount;
 
-    public RandomSchedule(ulong seed, ScheduleTotals totals, params ITurnObserver[] watching)
+    public RandomSchedule(ulong seed, ScheduleStatistics statistics, params IStepObserver[] extraObservers)
     {
         _random = new SeededRandom(seed);
-        _totals = totals;
-        _barriers = new BarriersCover(_ledger);
-        ITurnObserver[] checks =
+        _statistics = statistics;
+        _barrierChecker = new ReadBarrierChecker(_commitChecker);
+        IStepObserver[] observers =
         [
-            .. watching,
-            new OneLeaderPerTerm(),
-            new LogMatching(),
-            new PersistBeforeSend(),
-            new OneOrder(),
-            _ledger,
-            _barriers,
+            .. extraObservers,
+            new ElectionSafetyChecker(),
+            new LogMatchingChecker(),
+            new PersistBeforeSendChecker(),
+            new TotalOrderChecker(),
+            _commitChecker,
+            _barrierChecker,
         ];
-        var voters = Enumerable.Range(1, _random.Chance(0.5) ? 3 : 5).Select(n => new MemberId(n)).ToArray();
-        var changes = Often(3);
-        var options = DrawOptions(voters, mayDisturb: changes == 0);
-        var newcomers = Enumerable.Range(voters.Length + 1, _random.Below(3)).Select(n => new MemberId(n));
-        _cluster = new MemberCluster(voters.Concat(newcomers).Select(id => options with { Self = id }), seed, checks)
+        var voters = Enumerable.Range(1, _random.NextBool(0.5) ? 3 : 5).Select(n => new MemberId(n)).ToArray();
+        var changeWeight = RandomizeWeight(3);
+        var options = CreateRandomOptions(voters, canDisablePreVote: changeWeight == 0);
+        var spareMembers = Enumerable.Range(voters.Length + 1, _random.Next(3)).Select(n => new MemberId(n));
+        _cluster = new RaftTestCluster(
+            voters.Concat(spareMembers).Select(id => options with { Self = id }),
+            seed,
+            observers
+        )
         {
-            SnapshotsTakeTime = true,
+            DeferSnapshotJobs = true,
         };
         _actions =
         [
-            ("delivered", 250, Deliver),
+            ("delivered", 250, DeliverPacket),
             ("tick", 40, Tick),
-            ("flushed", 50, Flush),
-            ("submitted", 20, Submit),
-            ("barrier", Often(6), Barrier),
-            ("lost", Often(8), Lose),
-            ("doubled", Often(8), Double),
-            ("paused", Often(2), Pause),
-            ("crash", Often(1), Crash),
-            ("restart", 4, Restart),
-            ("compaction", Often(3), Compact),
-            ("install", 8, Install),
-            ("refused", Often(2), RefuseInstall),
-            ("no room", Often(1), LoseRoom),
-            ("room", 6, FindRoom),
-            ("load", 8, Load),
-            ("parts", 20, WorkOnSnapshot),
-            ("link down", Often(1), LinkDown),
-            ("link up", Often(1), LinkUp),
-            ("transfer", Often(1), Transfer),
-            ("cut", Often(2), Cut),
-            ("heal", 3, _cluster.Heal),
-            ("change asked", changes, Change),
+            ("flushed", 50, CompleteFlush),
+            ("submitted", 20, ProposeCommand),
+            ("barrier", RandomizeWeight(6), RequestReadBarrier),
+            ("lost", RandomizeWeight(8), DropPacket),
+            ("doubled", RandomizeWeight(8), DuplicatePacket),
+            ("paused", RandomizeWeight(2), PauseMember),
+            ("crash", RandomizeWeight(1), CrashMember),
+            ("restart", 4, RestartMember),
+            ("compaction", RandomizeWeight(3), CompactLog),
+            ("install", 8, CompleteSnapshotInstall),
+            ("refused", RandomizeWeight(2), FailSnapshotInstall),
+            ("no room", RandomizeWeight(1), FillDisk),
+            ("room", 6, FreeDiskSpace),
+            ("load", 8, OpenSnapshot),
+            ("parts", 20, RunSnapshotJob),
+            ("link down", RandomizeWeight(1), DisconnectPeer),
+            ("link up", RandomizeWeight(1), ConnectPeer),
+            ("transfer", RandomizeWeight(1), TransferLeadership),
+            ("cut", RandomizeWeight(2), CutLinks),
+            ("heal", 3, _cluster.HealLinks),
+            ("change asked", changeWeight, ChangeMembership),
         ];
-        _weight = _actions.Sum(action => action.Weight);
+        _totalWeight = _actions.Sum(action => action.Weight);
     }
 
     public void Run()
     {
-        for (var steps = _random.Between(200, 1200); steps > 0; steps--)
+        for (var steps = _random.NextInRange(200, 1200); steps > 0; steps--)
         {
             Step();
         }
 
-        GetWell();
-        _totals.Count("committed", _ledger.Last.Value);
-        _totals.Count("barrier passed", _barriers.Passed);
+        HealAndAssertRecovery();
+        _statistics.Increment("committed", _commitChecker.HighestCommitIndex.Value);
+        _statistics.Increment("barrier passed", _barrierChecker.CompletedCount);
     }
 
     /// <summary>Each protection is sometimes off, and limits are so small that they are reached.</summary>
-    private RaftOptions DrawOptions(MemberId[] voters, bool mayDisturb) =>
+    private RaftOptions CreateRandomOptions(MemberId[] voters, bool canDisablePreVote) =>
         new()
         {
             Self = voters[0],
@@ -97,46 +101,46 @@ internal sealed class RandomSchedule
             ElectionTimeoutMin = TimeSpan.FromMilliseconds(150),
             ElectionTimeoutMax = TimeSpan.FromMilliseconds(300),
             HeartbeatInterval = TimeSpan.FromMilliseconds(30),
-            ClosedLinkStagger = TimeSpan.FromMilliseconds(_random.Chance(0.5) ? 20 : 0),
-            PreVote = !mayDisturb || _random.Chance(0.6), // Where members go, those who do not know it would campaign for ever.
-            CheckQuorum = _random.Chance(0.6),
-            ConflictHints = _random.Chance(0.6),
-            MaxAppendBytes = (int)_random.Between(1, 200),
-            MaxInflightAppends = (int)_random.Between(1, 5),
-            MaxPersistBytes = (int)_random.Between(1, 300),
-            SnapshotChunkBytes = (int)_random.Between(3, 60),
-            MaxDeliveredEntries = (int)_random.Between(1, 10),
-            SnapshotRetryAfter = TimeSpan.FromMilliseconds(_random.Between(0, 200)),
+            FastElectionStagger = TimeSpan.FromMilliseconds(_random.NextBool(0.5) ? 20 : 0),
+            PreVote = !canDisablePreVote || _random.NextBool(0.6), // Where members go, those who do not know it would campaign for ever.
+            CheckQuorum = _random.NextBool(0.6),
+            UseConflictHints = _random.NextBool(0.6),
+            MaxAppendBytes = (int)_random.NextInRange(1, 200),
+            MaxInflightAppends = (int)_random.NextInRange(1, 5),
+            MaxPersistBytes = (int)_random.NextInRange(1, 300),
+            SnapshotChunkBytes = (int)_random.NextInRange(3, 60),
+            MaxAppliedEntriesPerStep = (int)_random.NextInRange(1, 10),
+            SnapshotRetryDelay = TimeSpan.FromMilliseconds(_random.NextInRange(0, 200)),
         };
 
     /// <summary>
     /// A seed leaves a kind of fault out, has it as usual, or much of it: so rare mixtures come up too.
     /// </summary>
-    private int Often(int weight) => weight * _random.Below(3) * 2;
+    private int RandomizeWeight(int weight) => weight * _random.Next(3) * 2;
 
     private void Step()
     {
-        var drawn = _random.Below(_weight);
-        var place = 0;
-        while (drawn >= _actions[place].Weight)
+        var roll = _random.Next(_totalWeight);
+        var index = 0;
+        while (roll >= _actions[index].Weight)
         {
-            drawn -= _actions[place].Weight;
-            place++;
+            roll -= _actions[index].Weight;
+            index++;
         }
 
-        _actions[place].Act();
-        _totals.Count(_actions[place].Kind);
+        _actions[index].Run();
+        _statistics.Increment(_actions[index].Kind);
     }
 
-    private Member AnyMember() => _cluster.Members[_random.Below(_cluster.Members.Count)];
+    private RaftTestMember PickMember() => _cluster.Members[_random.Next(_cluster.Members.Count)];
 
-    private Member? AnyMember(Func<Member, bool> which)
+    private RaftTestMember? PickMember(Func<RaftTestMember, bool> predicate)
     {
-        var first = _random.Below(_cluster.Members.Count);
+        var first = _random.Next(_cluster.Members.Count);
         for (var step = 0; step < _cluster.Members.Count; step++)
         {
             var member = _cluster.Members[(first + step) % _cluster.Members.Count];
-            if (member.IsUp && which(member))
+            if (member.IsUp && predicate(member))
             {
                 return member;
             }
@@ -145,56 +149,56 @@ internal sealed class RandomSchedule
         return null;
     }
 
-    private Member? AnyLeader() => AnyMember(m => m.Machine.Role == RaftRole.Leader);
+    private RaftTestMember? PickLeader() => PickMember(m => m.Machine.Role == RaftRole.Leader);
 
     /// <summary>Mostly the oldest packet; sometimes any, so that it overtakes.</summary>
-    private int AnyPacket() => _random.Chance(0.7) ? 0 : _random.Below(_cluster.Network.Count);
+    private int PickPacketIndex() => _random.NextBool(0.7) ? 0 : _random.Next(_cluster.InFlightPackets.Count);
 
-    private void Deliver()
+    private void DeliverPacket()
     {
-        if (_cluster.Network.Count == 0)
+        if (_cluster.InFlightPackets.Count == 0)
         {
             Tick();
             return;
         }
 
-        var place = AnyPacket();
-        var packet = _cluster.Network[place];
-        _cluster.Network.RemoveAt(place);
-        _cluster.Deliver(packet);
+        var index = PickPacketIndex();
+        var packet = _cluster.InFlightPackets[index];
+        _cluster.InFlightPackets.RemoveAt(index);
+        _cluster.DeliverPacket(packet);
     }
 
-    private void Lose()
+    private void DropPacket()
     {
-        if (_cluster.Network.Count > 0)
+        if (_cluster.InFlightPackets.Count > 0)
         {
-            _cluster.Network.RemoveAt(AnyPacket());
+            _cluster.InFlightPackets.RemoveAt(PickPacketIndex());
         }
     }
 
-    private void Double()
+    private void DuplicatePacket()
     {
-        if (_cluster.Network.Count > 0)
+        if (_cluster.InFlightPackets.Count > 0)
         {
-            _cluster.Network.Add(_cluster.Network[AnyPacket()]);
+            _cluster.InFlightPackets.Add(_cluster.InFlightPackets[PickPacketIndex()]);
         }
     }
 
     private void Tick()
     {
-        Advance(TimeSpan.FromMilliseconds(_random.Between(1, 10)));
-        if (_cluster.Network.Count > MaxPackets)
+        AdvanceClocks(TimeSpan.FromMilliseconds(_random.NextInRange(1, 10)));
+        if (_cluster.InFlightPackets.Count > MaxPackets)
         {
-            _cluster.Network.RemoveRange(0, _cluster.Network.Count - MaxPackets);
+            _cluster.InFlightPackets.RemoveRange(0, _cluster.InFlightPackets.Count - MaxPackets);
         }
     }
 
-    private void Advance(TimeSpan span)
+    private void AdvanceClocks(TimeSpan duration)
     {
         foreach (var member in _cluster.Members)
         {
-            member.Clock += span;
-            if (member.IsUp && member.Clock >= member.Machine.NextTimer)
+            member.Clock += duration;
+            if (member.IsUp && member.Clock >= member.Machine.NextTickAt)
             {
                 _cluster.Tick(member);
             }
@@ -202,172 +206,172 @@ internal sealed class RandomSchedule
     }
 
     /// <summary>Time passes for one member only: for it, everybody else stood still.</summary>
-    private void Pause()
+    private void PauseMember()
     {
-        if (AnyMember(_ => true) is { } member)
+        if (PickMember(_ => true) is { } member)
         {
-            member.Clock += TimeSpan.FromMilliseconds(_random.Between(100, 400));
+            member.Clock += TimeSpan.FromMilliseconds(_random.NextInRange(100, 400));
             _cluster.Tick(member);
         }
     }
 
-    private void Flush()
+    private void CompleteFlush()
     {
-        if (AnyMember(m => m.Flushing is not null) is { } member)
+        if (PickMember(m => m.FlushingBatch is not null) is { } member)
         {
             _cluster.CompleteFlush(member);
         }
     }
 
-    private void Submit()
+    private void ProposeCommand()
     {
-        if (AnyLeader() is { } member)
+        if (PickLeader() is { } member)
         {
-            _cluster.Submit(member, AnyMember().Id, $"c{++_commands}");
+            _cluster.TryPropose(member, PickMember().Id, $"c{++_commandCount}");
         }
     }
 
     /// <summary>Who believes to lead is asked more often than others: it may be wrong.</summary>
-    private void Barrier()
+    private void RequestReadBarrier()
     {
-        if ((_random.Chance(0.5) ? AnyLeader() : AnyMember(_ => true)) is { } member)
+        if ((_random.NextBool(0.5) ? PickLeader() : PickMember(_ => true)) is { } member)
         {
-            _cluster.Barrier(member, ++_ticket);
+            _cluster.RequestReadBarrier(member, ++_lastTicket);
         }
     }
 
-    private void Crash()
+    private void CrashMember()
     {
-        if ((_random.Chance(0.5) ? AnyLeader() : AnyMember(_ => true)) is { } member)
+        if ((_random.NextBool(0.5) ? PickLeader() : PickMember(_ => true)) is { } member)
         {
-            _cluster.Crash(member, flushSurvives: _random.Chance(0.5));
+            _cluster.Crash(member, flushSurvives: _random.NextBool(0.5));
         }
     }
 
-    private void Restart()
+    private void RestartMember()
     {
-        var member = AnyMember();
+        var member = PickMember();
         if (!member.IsUp)
         {
             _cluster.Restart(member);
         }
     }
 
-    private void Compact()
+    private void CompactLog()
     {
-        if (AnyMember(_ => true) is { } member)
+        if (PickMember(_ => true) is { } member)
         {
-            _cluster.Compact(member, keep: _random.Below(4));
+            _cluster.Compact(member, retainEntries: _random.Next(4));
         }
     }
 
-    private void Install()
+    private void CompleteSnapshotInstall()
     {
-        if (AnyMember(m => m.Installing.Count > 0) is { } member && _cluster.CompleteInstall(member))
+        if (PickMember(m => m.PendingInstalls.Count > 0) is { } member && _cluster.CompleteSnapshotInstall(member))
         {
-            _totals.Count("installed");
+            _statistics.Increment("installed");
         }
     }
 
-    private void WorkOnSnapshot()
+    private void RunSnapshotJob()
     {
-        if (AnyMember(m => m.SnapshotJobs.Count > 0) is { } member)
+        if (PickMember(m => m.SnapshotJobs.Count > 0) is { } member)
         {
-            _cluster.WorkOnSnapshots(member, jobs: 1);
+            _cluster.RunSnapshotJobs(member, maxJobs: 1);
         }
     }
 
-    private void RefuseInstall()
+    private void FailSnapshotInstall()
     {
-        if (AnyMember(m => m.Installing.Count > 0) is { } member)
+        if (PickMember(m => m.PendingInstalls.Count > 0) is { } member)
         {
-            _cluster.RefuseInstall(member);
-            _totals.Count("install refused");
+            _cluster.FailSnapshotInstall(member);
+            _statistics.Increment("install refused");
         }
     }
 
-    private void LoseRoom()
+    private void FillDisk()
     {
-        if (AnyMember(_ => true) is { } member)
+        if (PickMember(_ => true) is { } member)
         {
-            _cluster.Room(member, hasRoom: false);
+            _cluster.SetFreeSpace(member, hasFreeSpace: false);
         }
     }
 
-    private void FindRoom()
+    private void FreeDiskSpace()
     {
-        if (AnyMember(_ => true) is { } member)
+        if (PickMember(_ => true) is { } member)
         {
-            _cluster.Room(member, hasRoom: true);
+            _cluster.SetFreeSpace(member, hasFreeSpace: true);
         }
     }
 
-    private void Load()
+    private void OpenSnapshot()
     {
-        if (AnyMember(m => m.WantsSnapshot) is { } member)
+        if (PickMember(m => m.ShouldOpenSnapshot) is { } member)
         {
-            _cluster.LoadSnapshot(member);
+            _cluster.OpenSnapshot(member);
         }
     }
 
-    private void LinkDown()
+    private void DisconnectPeer()
     {
-        if (AnyMember(_ => true) is { } member)
+        if (PickMember(_ => true) is { } member)
         {
-            _cluster.LinkDown(member, AnyMember().Id);
+            _cluster.DisconnectPeer(member, PickMember().Id);
         }
     }
 
-    private void LinkUp()
+    private void ConnectPeer()
     {
-        if (AnyMember(_ => true) is { } member)
+        if (PickMember(_ => true) is { } member)
         {
-            _cluster.LinkUp(member, AnyMember().Id);
+            _cluster.ConnectPeer(member, PickMember().Id);
         }
     }
 
-    private void Transfer()
+    private void TransferLeadership()
     {
-        if (AnyLeader() is { } member)
+        if (PickLeader() is { } member)
         {
-            _cluster.Transfer(member, _random.Chance(0.5) ? AnyMember().Id : MemberId.None);
+            _cluster.TryTransferLeadership(member, _random.NextBool(0.5) ? PickMember().Id : MemberId.None);
         }
     }
 
     /// <summary>Somebody gets a vote, loses it, begins to learn or goes.</summary>
-    private void Change()
+    private void ChangeMembership()
     {
-        if (AnyLeader() is not { } leader)
+        if (PickLeader() is not { } leader)
         {
             return;
         }
 
-        var (now, member) = (leader.Machine.Members, AnyMember().Id);
-        var voters = now.Voters.Where(voter => voter != member).ToList();
-        var learners = now.Learners.Where(learner => learner != member).ToList();
-        (_random.Chance(0.5) || voters.Count == 0 ? voters : learners).AddRange(
-            now.All.Contains(member) && voters.Count > 0 && _random.Chance(0.5) ? [] : [member]
+        var (membership, member) = (leader.Machine.Membership, PickMember().Id);
+        var voters = membership.Voters.Where(voter => voter != member).ToList();
+        var learners = membership.Learners.Where(learner => learner != member).ToList();
+        (_random.NextBool(0.5) || voters.Count == 0 ? voters : learners).AddRange(
+            membership.AllMembers.Contains(member) && voters.Count > 0 && _random.NextBool(0.5) ? [] : [member]
         );
-        if (_cluster.Change(leader, new Membership(voters, learners)))
+        if (_cluster.TryChangeMembership(leader, new Membership(voters, learners)))
         {
-            _totals.Count("changed");
+            _statistics.Increment("changed");
         }
     }
 
     /// <summary>One link in one direction, or one member, often the leader, from all others.</summary>
-    private void Cut()
+    private void CutLinks()
     {
-        if (_random.Chance(0.3))
+        if (_random.NextBool(0.3))
         {
-            _cluster.Cut(AnyMember().Id, AnyMember().Id);
+            _cluster.CutLink(PickMember().Id, PickMember().Id);
             return;
         }
 
-        var member = (_random.Chance(0.5) ? AnyLeader() : null)?.Id ?? AnyMember().Id;
+        var member = (_random.NextBool(0.5) ? PickLeader() : null)?.Id ?? PickMember().Id;
         foreach (var other in _cluster.Members)
         {
-            _cluster.Cut(member, other.Id);
-            _cluster.Cut(other.Id, member);
+            _cluster.CutLink(member, other.Id);
+            _cluster.CutLink(other.Id, member);
         }
     }
 
@@ -375,9 +379,9 @@ internal sealed class RandomSchedule
     /// Without faults a leader comes, everything submitted then is delivered everywhere, and barriers hold, within ten
     /// simulated seconds.
     /// </summary>
-    private void GetWell()
+    private void HealAndAssertRecovery()
     {
-        _cluster.Heal();
+        _cluster.HealLinks();
         foreach (var member in _cluster.Members.Where(m => !m.IsUp))
         {
             _cluster.Restart(member);
@@ -385,39 +389,39 @@ internal sealed class RandomSchedule
 
         foreach (var member in _cluster.Members)
         {
-            _cluster.Room(member, hasRoom: true);
+            _cluster.SetFreeSpace(member, hasFreeSpace: true);
         }
 
-        const int rounds = 1000;
-        var last = "";
-        for (var round = 0; round < rounds; round++)
+        const int maxRounds = 1000;
+        var lastCommand = "";
+        for (var round = 0; round < maxRounds; round++)
         {
             if (round % 100 == 0)
             {
-                last = $"last{round}";
+                lastCommand = $"last{round}";
             }
 
-            if (!_cluster.Members.Any(m => m.IsUp && m.State.Contains(last)))
+            if (!_cluster.Members.Any(m => m.IsUp && m.AppliedCommands.Contains(lastCommand)))
             {
-                SubmitAgain(last);
+                ProposeIfMissing(lastCommand);
             }
             else if (
-                TakePart(last).ToList() is { Count: > 0 } members
-                && members.All(m => m.State.Contains(last))
-                && !Operate()
-                && Agree(members)
+                GetCurrentMembers(lastCommand).ToList() is { Count: > 0 } members
+                && members.All(m => m.AppliedCommands.Contains(lastCommand))
+                && !ReconcileRunningMembers()
+                && AgreeOnLeader(members)
             )
             {
-                ExpectBarriers(members);
+                AssertReadBarriersComplete(members);
                 return;
             }
 
             if (round % 100 == 99)
             {
-                Operate();
+                ReconcileRunningMembers();
             }
 
-            FairRound();
+            RunFaultFreeRound();
         }
 
         Assert.Fail(
@@ -425,12 +429,12 @@ internal sealed class RandomSchedule
         );
     }
 
-    private static string Describe(Member member) =>
+    private static string Describe(RaftTestMember member) =>
         !member.IsUp
             ? $"{member.Id} is down"
-            : $"{member.Id} {member.Machine.Role} in {member.Machine.Term}, {member.Machine.CommitIndex} of {member.Machine.LastIndex}, voters {string.Join(' ', member.Machine.Members.Voters)}, learners {string.Join(' ', member.Machine.Members.Learners)}";
+            : $"{member.Id} {member.Machine.Role} in {member.Machine.Term}, {member.Machine.CommitIndex} of {member.Machine.LastIndex}, voters {string.Join(' ', member.Machine.Membership.Voters)}, learners {string.Join(' ', member.Machine.Membership.Learners)}";
 
-    private void SubmitAgain(string command)
+    private void ProposeIfMissing(string command)
     {
         if (
             _cluster.Members.FirstOrDefault(m => m.IsUp && m.Machine.Role == RaftRole.Leader) is { } leader
@@ -443,15 +447,17 @@ internal sealed class RandomSchedule
                 )
         )
         {
-            _cluster.Submit(leader, leader.Id, command);
+            _cluster.TryPropose(leader, leader.Id, command);
         }
     }
 
     /// <summary>The members of now, by what somebody knows who has the newest command.</summary>
-    private IEnumerable<Member> TakePart(string last) =>
-        _cluster.Members.First(m => m.IsUp && m.State.Contains(last)).Machine.Members.All.Select(id => _cluster[id]);
+    private IEnumerable<RaftTestMember> GetCurrentMembers(string lastCommand) =>
+        _cluster
+            .Members.First(m => m.IsUp && m.AppliedCommands.Contains(lastCommand))
+            .Machine.Membership.AllMembers.Select(id => _cluster[id]);
 
-    private static bool Agree(List<Member> members) =>
+    private static bool AgreeOnLeader(List<RaftTestMember> members) =>
         members[0].Machine.Leader is { IsNone: false } leader && members.All(m => m.Machine.Leader == leader);
 
     /// <summary>
@@ -459,14 +465,14 @@ internal sealed class RandomSchedule
     /// whoever takes part.
     /// </summary>
     /// <returns>Whether there was anything to do.</returns>
-    private bool Operate()
+    private bool ReconcileRunningMembers()
     {
-        var newest = _cluster.Members.Where(m => m.IsUp).MaxBy(m => m.Applied)!;
-        var members = (newest.Members ?? new Membership(newest.Options.Voters))
-            .All.Union(newest.Machine.Members.All)
+        var newest = _cluster.Members.Where(m => m.IsUp).MaxBy(m => m.AppliedIndex)!;
+        var members = (newest.AppliedMembership ?? new Membership(newest.Options.Voters))
+            .AllMembers.Union(newest.Machine.Membership.AllMembers)
             .ToList(); // A change under way needs both.
-        var wrong = _cluster.Members.Where(m => m.IsUp != members.Contains(m.Id)).ToList();
-        foreach (var member in wrong)
+        var mismatched = _cluster.Members.Where(m => m.IsUp != members.Contains(m.Id)).ToList();
+        foreach (var member in mismatched)
         {
             if (member.IsUp)
             {
@@ -478,50 +484,50 @@ internal sealed class RandomSchedule
             }
         }
 
-        return wrong.Count > 0;
+        return mismatched.Count > 0;
     }
 
-    private void ExpectBarriers(List<Member> members)
+    private void AssertReadBarriersComplete(List<RaftTestMember> members)
     {
-        var passed = _barriers.Passed;
-        members.ForEach(member => _cluster.Barrier(member, ++_ticket));
-        for (var round = 0; round < 20 && _barriers.Passed < passed + members.Count; round++)
+        var completedBefore = _barrierChecker.CompletedCount;
+        members.ForEach(member => _cluster.RequestReadBarrier(member, ++_lastTicket));
+        for (var round = 0; round < 20 && _barrierChecker.CompletedCount < completedBefore + members.Count; round++)
         {
-            FairRound();
+            RunFaultFreeRound();
         }
 
         Assert.True(
-            _barriers.Passed >= passed + members.Count,
+            _barrierChecker.CompletedCount >= completedBefore + members.Count,
             "A barrier does not hold although there are no faults."
         );
     }
 
-    private void FairRound()
+    private void RunFaultFreeRound()
     {
-        Advance(TimeSpan.FromMilliseconds(10));
-        for (var count = _cluster.Network.Count; count > 0; count--)
+        AdvanceClocks(TimeSpan.FromMilliseconds(10));
+        for (var count = _cluster.InFlightPackets.Count; count > 0; count--)
         {
-            var packet = _cluster.Network[0];
-            _cluster.Network.RemoveAt(0);
-            _cluster.Deliver(packet);
+            var packet = _cluster.InFlightPackets[0];
+            _cluster.InFlightPackets.RemoveAt(0);
+            _cluster.DeliverPacket(packet);
         }
 
         foreach (var member in _cluster.Members.Where(m => m.IsUp))
         {
-            if (member.Flushing is not null)
+            if (member.FlushingBatch is not null)
             {
                 _cluster.CompleteFlush(member);
             }
 
-            _cluster.WorkOnSnapshots(member);
-            if (member.Installing.Count > 0)
+            _cluster.RunSnapshotJobs(member);
+            if (member.PendingInstalls.Count > 0)
             {
-                _cluster.CompleteInstall(member);
+                _cluster.CompleteSnapshotInstall(member);
             }
 
-            if (member.WantsSnapshot)
+            if (member.ShouldOpenSnapshot)
             {
-                _cluster.LoadSnapshot(member);
+                _cluster.OpenSnapshot(member);
             }
         }
     }

@@ -11,9 +11,9 @@ namespace Ordo.Raft.Tests.Schedules;
 /// </summary>
 public sealed class RandomScheduleTests
 {
-    private static readonly int UsualSeeds = TestRun.Rounds(defaultTier: 1000, higherTiers: 2500);
+    private static readonly int DefaultSeedCount = TestRun.ChooseRounds(defaultTier: 1000, higherTiers: 2500);
 
-    private static readonly string[] Faults =
+    private static readonly string[] RequiredEventKinds =
     [
         "lost",
         "doubled",
@@ -31,7 +31,7 @@ public sealed class RandomScheduleTests
     ];
 
     [Fact]
-    public void No_schedule_breaks_a_promise()
+    public void Invariants_hold_under_random_schedules()
     {
         if (Environment.GetEnvironmentVariable("ORDO_SEED") is { } seed)
         {
@@ -39,35 +39,35 @@ public sealed class RandomScheduleTests
             return;
         }
 
-        var seeds = int.Parse(
-            Environment.GetEnvironmentVariable("ORDO_SEEDS") ?? $"{UsualSeeds}",
+        var seedCount = int.Parse(
+            Environment.GetEnvironmentVariable("ORDO_SEEDS") ?? $"{DefaultSeedCount}",
             CultureInfo.InvariantCulture
         );
-        var totals = new ScheduleTotals();
-        var watch = Stopwatch.StartNew();
-        foreach (var next in TestSeed.Range(seeds / 2, seeds - (seeds / 2)))
+        var statistics = new ScheduleStatistics();
+        var stopwatch = Stopwatch.StartNew();
+        foreach (var nextSeed in TestSeed.GetSeeds(seedCount / 2, seedCount - (seedCount / 2)))
         {
-            Run(next, totals);
+            Run(nextSeed, statistics);
         }
 
-        Print($"{seeds} seeds in {watch.Elapsed.TotalSeconds:F1} s: {totals}");
-        if (seeds >= UsualSeeds)
+        Print($"{seedCount} seeds in {stopwatch.Elapsed.TotalSeconds:F1} s: {statistics}");
+        if (seedCount >= DefaultSeedCount)
         {
-            Assert.Empty(totals.Missing(Faults));
+            Assert.Empty(statistics.GetMissingKinds(RequiredEventKinds));
         }
     }
 
-    private static void Run(ulong seed, ScheduleTotals totals, params ITurnObserver[] watching)
+    private static void Run(ulong seed, ScheduleStatistics statistics, params IStepObserver[] extraObservers)
     {
         try
         {
-            new RandomSchedule(seed, totals, watching).Run();
+            new RandomSchedule(seed, statistics, extraObservers).Run();
         }
-        catch (Exception e) when (e is not OutOfMemoryException)
+        catch (Exception exception) when (exception is not OutOfMemoryException)
         {
             throw new InvalidOperationException(
-                $"Seed {seed} fails; ORDO_SEED={seed} prints its trace. {e.Message}",
-                e
+                $"Seed {seed} fails; ORDO_SEED={seed} prints its trace. {exception.Message}",
+                exception
             );
         }
     }
@@ -77,11 +77,11 @@ public sealed class RandomScheduleTests
         var trace = new TraceRecorder();
         try
         {
-            Run(seed, new ScheduleTotals(), trace);
+            Run(seed, new ScheduleStatistics(), trace);
         }
         finally
         {
-            Print(trace.Take());
+            Print(trace.DrainText());
         }
     }
 

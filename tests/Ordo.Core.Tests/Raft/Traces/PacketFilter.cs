@@ -12,35 +12,35 @@ internal sealed class PacketFilter
     private readonly string _from = "*";
     private readonly string _to = "*";
     private readonly string? _kind;
-    private readonly int _number;
+    private readonly int _ordinal;
 
-    public PacketFilter(IEnumerable<string> words)
+    public PacketFilter(IEnumerable<string> args)
     {
-        foreach (var word in words)
+        foreach (var arg in args)
         {
-            if (word.Contains("->", StringComparison.Ordinal))
+            if (arg.Contains("->", StringComparison.Ordinal))
             {
-                (_from, _to) = (word.Split("->")[0], word.Split("->")[1]);
+                (_from, _to) = (arg.Split("->")[0], arg.Split("->")[1]);
             }
-            else if (word[0] == '#')
+            else if (arg[0] == '#')
             {
-                _number = int.Parse(word[1..], CultureInfo.InvariantCulture);
+                _ordinal = int.Parse(arg[1..], CultureInfo.InvariantCulture);
             }
             else
             {
-                _kind = word;
+                _kind = arg;
             }
         }
     }
 
-    public List<Packet> Pick(IEnumerable<Packet> packets)
+    public List<Packet> SelectPackets(IEnumerable<Packet> packets)
     {
-        var picked = packets.Where(Matches).ToList();
-        return _number == 0 ? picked : picked.Slice(_number - 1, 1);
+        var matches = packets.Where(Matches).ToList();
+        return _ordinal == 0 ? matches : matches.Slice(_ordinal - 1, 1);
     }
 
     public bool Matches(Packet packet) =>
         (_from == "*" || _from == packet.From.ToString())
         && (_to == "*" || _to == packet.To.ToString())
-        && (_kind is null || _kind == TraceText.Of(packet.Message).Split(' ')[0]);
+        && (_kind is null || _kind == TraceFormatter.Format(packet.Message).Split(' ')[0]);
 }

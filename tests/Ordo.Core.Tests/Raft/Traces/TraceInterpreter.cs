@@ -16,57 +16,58 @@ internal sealed class TraceInterpreter
     /// <summary>
     /// How a line starts that no trace may hold: a checker, an invariant or a command of the script failed.
     /// </summary>
-    public const string Failure = "FAILS";
+    public const string FailurePrefix = "FAILS";
 
     private const int MaxSteps = 10_000;
 
     private readonly TraceRecorder _trace = new();
-    private readonly List<PacketFilter> _held = [];
-    private readonly Dictionary<string, Action<string[]>> _commands;
-    private MemberCluster? _cluster;
+    private readonly List<PacketFilter> _holdFilters = [];
+    private readonly Dictionary<string, Action<string[]>> _handlers;
+    private RaftTestCluster? _cluster;
 
     public TraceInterpreter()
     {
-        _commands = new(StringComparer.Ordinal)
+        _handlers = new(StringComparer.Ordinal)
         {
-            ["members"] = Form,
-            ["disk"] = PrepareDisk,
+            ["members"] = CreateCluster,
+            ["disk"] = InitializeDisk,
             ["tick"] = Tick,
-            ["pause"] = Pause,
-            ["timeout"] = Timeout,
-            ["beat"] = Timeout,
-            ["elect"] = Elect,
-            ["submit"] = Submit,
-            ["barrier"] = words => Cluster.Barrier(At(words, 0), Number(words[1])),
-            ["transfer"] = Transfer,
-            ["change"] = Change,
-            ["deliver"] = Deliver,
-            ["drop"] = words => Pick(words).ForEach(packet => Cluster.Network.Remove(packet)),
-            ["duplicate"] = words => Cluster.Network.AddRange(Pick(words)),
-            ["hold"] = words => _held.Add(new PacketFilter(words)),
-            ["release"] = _ => _held.Clear(),
+            ["pause"] = AdvanceClock,
+            ["timeout"] = FireNextTimer,
+            ["beat"] = FireNextTimer,
+            ["elect"] = ElectLeader,
+            ["submit"] = ProposeCommand,
+            ["barrier"] = args => Cluster.RequestReadBarrier(GetMember(args, 0), ParseNumber(args[1])),
+            ["transfer"] = TransferLeadership,
+            ["change"] = ChangeMembership,
+            ["deliver"] = DeliverPackets,
+            ["drop"] = args => SelectPackets(args).ForEach(packet => Cluster.InFlightPackets.Remove(packet)),
+            ["duplicate"] = args => Cluster.InFlightPackets.AddRange(SelectPackets(args)),
+            ["hold"] = args => _holdFilters.Add(new PacketFilter(args)),
+            ["release"] = _ => _holdFilters.Clear(),
             ["settle"] = _ => Settle(),
-            ["quietly"] = Quietly,
-            ["network"] = words =>
-                Pick(words).ForEach(p => _trace.Write($"{p.From}->{p.To} {TraceText.Of(p.Message)}")),
-            ["persist"] = words => Cluster.CompleteFlush(At(words, 0)),
-            ["install"] = Install,
-            ["refuse"] = words => Cluster.RefuseInstall(At(words, 0)),
-            ["room"] = words => Cluster.Room(At(words, 0), hasRoom: words[1] == "yes"),
-            ["load"] = words => Cluster.LoadSnapshot(At(words, 0)),
-            ["compact"] = words => Cluster.Compact(At(words, 0), words.Length > 1 ? (int)Number(words[1]) : 0),
-            ["crash"] = words => Cluster.Crash(At(words, 0), flushSurvives: words.Contains("written")),
-            ["restart"] = words => Cluster.Restart(At(words, 0)),
-            ["cut"] = Cut,
-            ["heal"] = _ => Cluster.Heal(),
-            ["link-down"] = words => Cluster.LinkDown(At(words, 0), At(words, 1).Id),
-            ["link-up"] = words => Cluster.LinkUp(At(words, 0), At(words, 1).Id),
-            ["state"] = State,
-            ["applied"] = Applied,
+            ["quietly"] = RunMuted,
+            ["network"] = args =>
+                SelectPackets(args).ForEach(p => _trace.Write($"{p.From}->{p.To} {TraceFormatter.Format(p.Message)}")),
+            ["persist"] = args => Cluster.CompleteFlush(GetMember(args, 0)),
+            ["install"] = CompleteSnapshotInstall,
+            ["refuse"] = args => Cluster.FailSnapshotInstall(GetMember(args, 0)),
+            ["room"] = args => Cluster.SetFreeSpace(GetMember(args, 0), hasFreeSpace: args[1] == "yes"),
+            ["load"] = args => Cluster.OpenSnapshot(GetMember(args, 0)),
+            ["compact"] = args => Cluster.Compact(GetMember(args, 0), args.Length > 1 ? (int)ParseNumber(args[1]) : 0),
+            ["crash"] = args => Cluster.Crash(GetMember(args, 0), flushSurvives: args.Contains("written")),
+            ["restart"] = args => Cluster.Restart(GetMember(args, 0)),
+            ["cut"] = CutLink,
+            ["heal"] = _ => Cluster.HealLinks(),
+            ["link-down"] = args => Cluster.DisconnectPeer(GetMember(args, 0), GetMember(args, 1).Id),
+            ["link-up"] = args => Cluster.ConnectPeer(GetMember(args, 0), GetMember(args, 1).Id),
+            ["state"] = WriteState,
+            ["applied"] = WriteAppliedCommands,
         };
     }
 
-    private MemberCluster Cluster => _cluster ?? throw new InvalidOperationException("A script starts with `members`.");
+    private RaftTestCluster Cluster =>
+        _cluster ?? throw new InvalidOperationException("A script starts with `members`.");
 
     public string Run(IEnumerable<string> commands)
     {
@@ -77,83 +78,85 @@ internal sealed class TraceInterpreter
                 Run(command.Split(' ', StringSplitOptions.RemoveEmptyEntries));
             }
         }
-        catch (Exception e)
-            when (e is OrderInvariantException or InvalidOperationException or Xunit.Sdk.IAssertionException)
+        catch (Exception exception)
+            when (exception is RaftInvariantException or InvalidOperationException or Xunit.Sdk.IAssertionException)
         {
-            _trace.Silent = false;
-            _trace.Write($"{Failure}: {e.Message}");
+            _trace.IsMuted = false;
+            _trace.Write($"{FailurePrefix}: {exception.Message}");
         }
 
-        return _trace.Take();
+        return _trace.DrainText();
     }
 
-    private static long Number(string word) => long.Parse(word.TrimStart('#'), CultureInfo.InvariantCulture);
+    private static long ParseNumber(string arg) => long.Parse(arg.TrimStart('#'), CultureInfo.InvariantCulture);
 
-    private static TimeSpan Span(string word) =>
-        TimeSpan.FromMilliseconds(Number(word.Replace("ms", "", StringComparison.Ordinal)));
+    private static TimeSpan ParseDuration(string arg) =>
+        TimeSpan.FromMilliseconds(ParseNumber(arg.Replace("ms", "", StringComparison.Ordinal)));
 
-    private void Run(string[] words)
+    private void Run(string[] args)
     {
-        if (!_commands.TryGetValue(words[0], out var command))
+        if (!_handlers.TryGetValue(args[0], out var handler))
         {
-            throw new InvalidOperationException($"No command `{words[0]}`.");
+            throw new InvalidOperationException($"No command `{args[0]}`.");
         }
 
-        command(words[1..]);
+        handler(args[1..]);
     }
 
-    private Member At(string[] words, int place) => Cluster[new MemberId((int)Number(words[place]))];
+    private RaftTestMember GetMember(string[] args, int index) => Cluster[new MemberId((int)ParseNumber(args[index]))];
 
-    private IEnumerable<Member> Named(string word) =>
-        word == "all" ? Cluster.Members.Where(m => m.IsUp) : [At([word], 0)];
+    private IEnumerable<RaftTestMember> GetMembers(string arg) =>
+        arg == "all" ? Cluster.Members.Where(m => m.IsUp) : [GetMember([arg], 0)];
 
-    private List<Packet> Pick(string[] words)
+    private List<Packet> SelectPackets(string[] args)
     {
-        var picked = new PacketFilter(words).Pick(Cluster.Network);
-        return picked.Count > 0
-            ? picked
-            : throw new InvalidOperationException($"No packet `{string.Join(' ', words)}` is under way.");
+        var matches = new PacketFilter(args).SelectPackets(Cluster.InFlightPackets);
+        return matches.Count > 0
+            ? matches
+            : throw new InvalidOperationException($"No packet `{string.Join(' ', args)}` is under way.");
     }
 
-    private void Form(string[] words)
+    private void CreateCluster(string[] args)
     {
-        var voters = Enumerable.Range(1, (int)Number(words[0])).Select(n => new MemberId(n)).ToArray();
-        var settings = words[1..].Select(word => word.Split('=')).ToDictionary(parts => parts[0], parts => parts[1]);
-        settings.Remove("newcomers", out var newcomers);
-        var all = Enumerable.Range(1, voters.Length + (int)Number(newcomers ?? "0")).Select(n => new MemberId(n));
-        var ledger = new CommittedLedger();
-        _held.Clear();
-        _trace.Forget();
-        _cluster = new MemberCluster(
-            all.Select(id => TraceOptions.Read(id, voters, settings)),
+        var voters = Enumerable.Range(1, (int)ParseNumber(args[0])).Select(n => new MemberId(n)).ToArray();
+        var settings = args[1..].Select(arg => arg.Split('=')).ToDictionary(parts => parts[0], parts => parts[1]);
+        settings.Remove("newcomers", out var spareCount);
+        var memberIds = Enumerable
+            .Range(1, voters.Length + (int)ParseNumber(spareCount ?? "0"))
+            .Select(n => new MemberId(n));
+        var commitChecker = new CommitSafetyChecker();
+        _holdFilters.Clear();
+        _trace.ResetRoles();
+        _cluster = new RaftTestCluster(
+            memberIds.Select(id => TraceOptions.Parse(id, voters, settings)),
             seed: 1,
             _trace,
-            new OneLeaderPerTerm(),
-            new LogMatching(),
-            new PersistBeforeSend(),
-            new OneOrder(),
-            ledger,
-            new BarriersCover(ledger)
+            new ElectionSafetyChecker(),
+            new LogMatchingChecker(),
+            new PersistBeforeSendChecker(),
+            new TotalOrderChecker(),
+            commitChecker,
+            new ReadBarrierChecker(commitChecker)
         );
     }
 
-    private void PrepareDisk(string[] words)
+    private void InitializeDisk(string[] args)
     {
-        var member = At(words, 0);
-        var settings = words[1..].Select(word => word.Split('=')).ToDictionary(parts => parts[0], parts => parts[1]);
+        var member = GetMember(args, 0);
+        var settings = args[1..].Select(arg => arg.Split('=')).ToDictionary(parts => parts[0], parts => parts[1]);
         var terms = settings.GetValueOrDefault("log", "").Split(',', StringSplitOptions.RemoveEmptyEntries);
         var entries = terms.Select(
-            (term, place) =>
-                new Entry(
-                    new LogIndex(place + 1),
-                    new Term(Number(term)),
+            (term, index) =>
+                new RaftEntry(
+                    new LogIndex(index + 1),
+                    new Term(ParseNumber(term)),
                     EntryKind.Command,
-                    Encoding.UTF8.GetBytes($"{term}@{place + 1}")
+                    Encoding.UTF8.GetBytes($"{term}@{index + 1}")
                 )
         );
-        member.Disk.Prepare(
-            new Term(Number(settings["term"])),
-            new MemberId((int)Number(settings.GetValueOrDefault("vote", "0"))),
+        member.Disk.Initialize(
+            new Term(ParseNumber(settings["term"])),
+            new MemberId((int)ParseNumber(settings.GetValueOrDefault("vote", "0"))),
             snapshot: null,
             entries
         );
@@ -161,11 +164,11 @@ internal sealed class TraceInterpreter
         Cluster.Restart(member);
     }
 
-    private void Tick(string[] words)
+    private void Tick(string[] args)
     {
-        foreach (var member in Named(words[0]))
+        foreach (var member in GetMembers(args[0]))
         {
-            member.Clock += Span(words[1]);
+            member.Clock += ParseDuration(args[1]);
             Cluster.Tick(member);
         }
     }
@@ -173,19 +176,19 @@ internal sealed class TraceInterpreter
     /// <summary>
     /// Time passes for a member that has no turn meanwhile: what arrives next comes before its timers.
     /// </summary>
-    private void Pause(string[] words)
+    private void AdvanceClock(string[] args)
     {
-        foreach (var member in Named(words[0]))
+        foreach (var member in GetMembers(args[0]))
         {
-            member.Clock += Span(words[1]);
+            member.Clock += ParseDuration(args[1]);
         }
     }
 
     /// <summary>The member's clock jumps to its next timer, which fires.</summary>
-    private void Timeout(string[] words)
+    private void FireNextTimer(string[] args)
     {
-        var member = At(words, 0);
-        member.Clock = member.Machine.NextTimer;
+        var member = GetMember(args, 0);
+        member.Clock = member.Machine.NextTickAt;
         Cluster.Tick(member);
     }
 
@@ -193,96 +196,104 @@ internal sealed class TraceInterpreter
     /// Everybody's patience with the old leader ends, the member campaigns, and everything settles; only the outcome is
     /// written.
     /// </summary>
-    private void Elect(string[] words)
+    private void ElectLeader(string[] args)
     {
-        var silent = _trace.Silent;
-        _trace.Silent = true;
+        var wasMuted = _trace.IsMuted;
+        _trace.IsMuted = true;
         foreach (var member in Cluster.Members)
         {
             member.Clock += member.Options.ElectionTimeoutMin;
         }
 
-        Timeout(words);
+        FireNextTimer(args);
         Settle();
-        _trace.Silent = silent;
-        State(words);
+        _trace.IsMuted = wasMuted;
+        WriteState(args);
     }
 
-    private void Submit(string[] words)
+    private void ProposeCommand(string[] args)
     {
-        var origin = words.Length > 2 ? At(words, 2).Id : At(words, 0).Id;
-        if (!Cluster.Submit(At(words, 0), origin, words[1]))
+        var origin = args.Length > 2 ? GetMember(args, 2).Id : GetMember(args, 0).Id;
+        if (!Cluster.TryPropose(GetMember(args, 0), origin, args[1]))
         {
-            _trace.Write($"{words[0]} refuses {words[1]}");
+            _trace.Write($"{args[0]} refuses {args[1]}");
         }
     }
 
-    private void Transfer(string[] words)
+    private void TransferLeadership(string[] args)
     {
-        if (!Cluster.Transfer(At(words, 0), words.Length > 1 ? At(words, 1).Id : MemberId.None))
+        if (!Cluster.TryTransferLeadership(GetMember(args, 0), args.Length > 1 ? GetMember(args, 1).Id : MemberId.None))
         {
-            _trace.Write($"{words[0]} refuses the transfer");
+            _trace.Write($"{args[0]} refuses the transfer");
         }
     }
 
-    private void Change(string[] words)
+    private void ChangeMembership(string[] args)
     {
-        var lists = words[1..]
-            .Select(word => word.Split('='))
-            .ToDictionary(parts => parts[0], parts => parts[1].Split(',').Select(id => new MemberId((int)Number(id))));
-        if (!Cluster.Change(At(words, 0), new Membership(lists["voters"], lists.GetValueOrDefault("learners"))))
+        var lists = args[1..]
+            .Select(arg => arg.Split('='))
+            .ToDictionary(
+                parts => parts[0],
+                parts => parts[1].Split(',').Select(id => new MemberId((int)ParseNumber(id)))
+            );
+        if (
+            !Cluster.TryChangeMembership(
+                GetMember(args, 0),
+                new Membership(lists["voters"], lists.GetValueOrDefault("learners"))
+            )
+        )
         {
-            _trace.Write($"{words[0]} refuses the change");
+            _trace.Write($"{args[0]} refuses the change");
         }
     }
 
-    private void Deliver(string[] words)
+    private void DeliverPackets(string[] args)
     {
-        foreach (var packet in Pick(words))
+        foreach (var packet in SelectPackets(args))
         {
-            Cluster.Network.Remove(packet);
-            Cluster.Deliver(packet);
+            Cluster.InFlightPackets.Remove(packet);
+            Cluster.DeliverPacket(packet);
         }
     }
 
-    private void Install(string[] words)
+    private void CompleteSnapshotInstall(string[] args)
     {
-        if (!Cluster.CompleteInstall(At(words, 0)))
+        if (!Cluster.CompleteSnapshotInstall(GetMember(args, 0)))
         {
-            _trace.Write($"{words[0]} was already beyond the snapshot");
+            _trace.Write($"{args[0]} was already beyond the snapshot");
         }
     }
 
-    private void Quietly(string[] words)
+    private void RunMuted(string[] args)
     {
-        _trace.Silent = true;
-        Run(words);
-        _trace.Silent = false;
+        _trace.IsMuted = true;
+        Run(args);
+        _trace.IsMuted = false;
     }
 
-    private void Cut(string[] words)
+    private void CutLink(string[] args)
     {
-        var ends = words[0].Split("->");
-        Cluster.Cut(At(ends, 0).Id, At(ends, 1).Id);
-        if (words.Contains("both"))
+        var endpoints = args[0].Split("->");
+        Cluster.CutLink(GetMember(endpoints, 0).Id, GetMember(endpoints, 1).Id);
+        if (args.Contains("both"))
         {
-            Cluster.Cut(At(ends, 1).Id, At(ends, 0).Id);
+            Cluster.CutLink(GetMember(endpoints, 1).Id, GetMember(endpoints, 0).Id);
         }
     }
 
-    private void State(string[] words)
+    private void WriteState(string[] args)
     {
-        foreach (var member in words.Length > 0 ? Named(words[0]) : Cluster.Members)
+        foreach (var member in args.Length > 0 ? GetMembers(args[0]) : Cluster.Members)
         {
-            _trace.Write(TraceText.Of(member));
+            _trace.Write(TraceFormatter.Format(member));
         }
     }
 
-    private void Applied(string[] words)
+    private void WriteAppliedCommands(string[] args)
     {
-        foreach (var member in words.Length > 0 ? Named(words[0]) : Cluster.Members)
+        foreach (var member in args.Length > 0 ? GetMembers(args[0]) : Cluster.Members)
         {
-            _trace.Write($"{member.Id} at {member.Applied}: {string.Join(' ', member.State)}".TrimEnd());
+            _trace.Write($"{member.Id} at {member.AppliedIndex}: {string.Join(' ', member.AppliedCommands)}".TrimEnd());
         }
     }
 
@@ -291,7 +302,7 @@ internal sealed class TraceInterpreter
     /// </summary>
     private void Settle()
     {
-        for (var steps = 0; DeliverNext() || FinishDiskWork(); steps++)
+        for (var steps = 0; TryDeliverNextPacket() || FinishDiskWork(); steps++)
         {
             if (steps > MaxSteps)
             {
@@ -300,17 +311,17 @@ internal sealed class TraceInterpreter
         }
     }
 
-    private bool DeliverNext()
+    private bool TryDeliverNextPacket()
     {
-        var place = Cluster.Network.FindIndex(packet => !_held.Exists(filter => filter.Matches(packet)));
-        if (place < 0)
+        var index = Cluster.InFlightPackets.FindIndex(packet => !_holdFilters.Exists(filter => filter.Matches(packet)));
+        if (index < 0)
         {
             return false;
         }
 
-        var next = Cluster.Network[place];
-        Cluster.Network.RemoveAt(place);
-        Cluster.Deliver(next);
+        var next = Cluster.InFlightPackets[index];
+        Cluster.InFlightPackets.RemoveAt(index);
+        Cluster.DeliverPacket(next);
         return true;
     }
 
@@ -319,21 +330,21 @@ internal sealed class TraceInterpreter
         var worked = false;
         foreach (var member in Cluster.Members.Where(m => m.IsUp))
         {
-            if (member.Flushing is not null)
+            if (member.FlushingBatch is not null)
             {
                 Cluster.CompleteFlush(member);
                 worked = true;
             }
 
-            if (member.Installing.Count > 0)
+            if (member.PendingInstalls.Count > 0)
             {
-                Cluster.CompleteInstall(member);
+                Cluster.CompleteSnapshotInstall(member);
                 worked = true;
             }
 
-            if (member.WantsSnapshot && member.Disk.Snapshot is not null)
+            if (member.ShouldOpenSnapshot && member.Disk.Snapshot is not null)
             {
-                Cluster.LoadSnapshot(member);
+                Cluster.OpenSnapshot(member);
                 worked = true;
             }
         }

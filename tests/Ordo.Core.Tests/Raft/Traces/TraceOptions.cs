@@ -9,7 +9,7 @@ namespace Ordo.Raft.Tests.Traces;
 /// </summary>
 internal static class TraceOptions
 {
-    public static RaftOptions Read(MemberId self, MemberId[] voters, Dictionary<string, string> settings)
+    public static RaftOptions Parse(MemberId self, MemberId[] voters, Dictionary<string, string> settings)
     {
         var options = new RaftOptions
         {
@@ -21,30 +21,30 @@ internal static class TraceOptions
         };
         foreach (var (name, value) in settings)
         {
-            options = With(options, name, value);
+            options = ApplySetting(options, name, value);
         }
 
         return options;
     }
 
-    private static RaftOptions With(RaftOptions options, string name, string value) =>
+    private static RaftOptions ApplySetting(RaftOptions options, string name, string value) =>
         name switch
         {
             "pre-vote" => options with { PreVote = value == "on" },
             "check-quorum" => options with { CheckQuorum = value == "on" },
-            "hints" => options with { ConflictHints = value == "on" },
-            "forgetful" => options with { FollowersForget = value == "on" },
-            "closed-link" => options with { ClosedLinkStagger = TimeSpan.FromMilliseconds(Number(value)) },
-            "append-bytes" => options with { MaxAppendBytes = Number(value) },
-            "window" => options with { MaxInflightAppends = Number(value) },
-            "persist-bytes" => options with { MaxPersistBytes = Number(value) },
-            "uncommitted-bytes" => options with { MaxUncommittedBytes = Number(value) },
-            "chunk" => options with { SnapshotChunkBytes = Number(value), SnapshotChunksUnderWay = 1 },
-            "chunks" => options with { SnapshotChunksUnderWay = Number(value) },
-            "delivered" => options with { MaxDeliveredEntries = Number(value) },
-            "election-max" => options with { ElectionTimeoutMax = TimeSpan.FromMilliseconds(Number(value)) },
+            "hints" => options with { UseConflictHints = value == "on" },
+            "forgetful" => options with { AllowFollowerLogLoss = value == "on" },
+            "closed-link" => options with { FastElectionStagger = TimeSpan.FromMilliseconds(ParseNumber(value)) },
+            "append-bytes" => options with { MaxAppendBytes = ParseNumber(value) },
+            "window" => options with { MaxInflightAppends = ParseNumber(value) },
+            "persist-bytes" => options with { MaxPersistBytes = ParseNumber(value) },
+            "uncommitted-bytes" => options with { MaxUncommittedBytes = ParseNumber(value) },
+            "chunk" => options with { SnapshotChunkBytes = ParseNumber(value), MaxInflightSnapshotChunks = 1 },
+            "chunks" => options with { MaxInflightSnapshotChunks = ParseNumber(value) },
+            "delivered" => options with { MaxAppliedEntriesPerStep = ParseNumber(value) },
+            "election-max" => options with { ElectionTimeoutMax = TimeSpan.FromMilliseconds(ParseNumber(value)) },
             _ => throw new ArgumentException($"No setting `{name}`.", nameof(name)),
         };
 
-    private static int Number(string value) => int.Parse(value, CultureInfo.InvariantCulture);
+    private static int ParseNumber(string value) => int.Parse(value, CultureInfo.InvariantCulture);
 }

@@ -7,91 +7,91 @@ namespace Ordo.Raft.Tests.Traces;
 /// <summary>
 /// Writes down what every turn did, one line for each effect, in the order in which the driver has to carry them out.
 /// </summary>
-internal sealed class TraceRecorder : ITurnObserver
+internal sealed class TraceRecorder : IStepObserver
 {
     private readonly StringBuilder _text = new();
-    private readonly Dictionary<MemberId, (RaftRole Role, Term Term, MemberId Leader)> _known = [];
+    private readonly Dictionary<MemberId, (RaftRole Role, Term Term, MemberId Leader)> _lastRoles = [];
 
     /// <summary>While set, nothing is written.</summary>
-    public bool Silent { get; set; }
+    public bool IsMuted { get; set; }
 
-    public void TurnEnded(MemberCluster cluster, Member member, OrderEffects effects)
+    public void OnStepEnded(RaftTestCluster cluster, RaftTestMember member, RaftEffects effects)
     {
         WriteRole(member);
         foreach (var (to, message) in effects.Messages)
         {
-            var lost = cluster.IsCut(member.Id, to) ? "   (cut)" : "";
-            Write($"{member.Id}->{to} {TraceText.Of((RaftMessage)message)}{lost}");
+            var cutSuffix = cluster.IsLinkCut(member.Id, to) ? "   (cut)" : "";
+            Write($"{member.Id}->{to} {TraceFormatter.Format((RaftMessage)message)}{cutSuffix}");
         }
 
-        if (effects.Persist is { } batch)
+        if (effects.BatchToPersist is { } batch)
         {
-            Write($"{member.Id} {TraceText.Of(batch)}");
+            Write($"{member.Id} {TraceFormatter.Format(batch)}");
         }
 
-        foreach (var entry in effects.Delivered)
+        foreach (var entry in effects.CommittedEntries)
         {
-            Write($"{member.Id} delivers {TraceText.Of(entry)}");
+            Write($"{member.Id} delivers {TraceFormatter.Format(entry)}");
         }
 
-        WriteBarriers(member, effects);
-        if (effects.WantSnapshot)
+        WriteReadBarriers(member, effects);
+        if (effects.ShouldOpenSnapshot)
         {
             Write($"{member.Id} wants its snapshot");
         }
 
-        foreach (var part in effects.Parts)
+        foreach (var part in effects.ReceivedSnapshotParts)
         {
-            Write($"{member.Id} {TraceText.Of(part)}");
+            Write($"{member.Id} {TraceFormatter.Format(part)}");
         }
     }
 
-    public void Restarted(Member member) => _known.Remove(member.Id);
+    public void OnRestarted(RaftTestMember member) => _lastRoles.Remove(member.Id);
 
     /// <summary>A new cluster: what members are is not known yet.</summary>
-    public void Forget() => _known.Clear();
+    public void ResetRoles() => _lastRoles.Clear();
 
     public void Write(string line)
     {
-        if (!Silent)
+        if (!IsMuted)
         {
             _text.Append(line).Append('\n');
         }
     }
 
     /// <summary>What was written since the last call; <c>ok</c> for nothing.</summary>
-    public string Take()
+    public string DrainText()
     {
         var text = _text.Length == 0 ? "ok\n" : _text.ToString();
         _text.Clear();
         return text;
     }
 
-    private void WriteRole(Member member)
+    private void WriteRole(RaftTestMember member)
     {
         var machine = member.Machine;
-        var now = (machine.Role, machine.Term, machine.Leader);
-        if (!_known.TryGetValue(member.Id, out var before))
+        var current = (machine.Role, machine.Term, machine.Leader);
+        if (!_lastRoles.TryGetValue(member.Id, out var previous))
         {
-            before = (RaftRole.Follower, machine.Term, MemberId.None);
+            previous = (RaftRole.Follower, machine.Term, MemberId.None);
         }
 
-        _known[member.Id] = now;
-        if (now != before)
+        _lastRoles[member.Id] = current;
+        if (current != previous)
         {
-            var follows = machine.Role == RaftRole.Follower ? $" of {TraceText.Of(machine.Leader)}" : "";
-            Write($"{member.Id} is {TraceText.Of(machine.Role)}{follows} in term {machine.Term}");
+            var leaderSuffix = machine.Role == RaftRole.Follower ? $" of {TraceFormatter.Format(machine.Leader)}" : "";
+            Write($"{member.Id} is {TraceFormatter.Format(machine.Role)}{leaderSuffix} in term {machine.Term}");
         }
     }
 
-    private void WriteBarriers(Member member, OrderEffects effects)
+    private void WriteReadBarriers(RaftTestMember member, RaftEffects effects)
     {
-        foreach (var (ticket, index) in effects.BarriersPassed)
+        foreach (var (ticket, index) in effects.CompletedReadBarriers)
         {
             Write($"{member.Id} barrier #{ticket} holds at {index}");
         }
 
-        foreach (var ticket in effects.BarriersFailed)
+        foreach (var ticket in effects.FailedReadBarriers)
         {
             Write($"{member.Id} barrier #{ticket} fails");
         }

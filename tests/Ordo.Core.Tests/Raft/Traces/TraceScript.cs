@@ -10,17 +10,20 @@ internal sealed class TraceScript
 {
     private const string Separator = "----";
 
-    private readonly List<(string Head, string Expected)> _blocks = [];
+    private readonly List<(string Input, string Expected)> _blocks = [];
 
     public TraceScript(string text)
     {
         foreach (var block in text.ReplaceLineEndings("\n").Split("\n\n", StringSplitOptions.RemoveEmptyEntries))
         {
             var lines = block.Trim('\n').Split('\n');
-            var end = Array.IndexOf(lines, Separator);
-            var head = end < 0 ? lines : lines[..end];
+            var separatorIndex = Array.IndexOf(lines, Separator);
+            var input = separatorIndex < 0 ? lines : lines[..separatorIndex];
             _blocks.Add(
-                (string.Join('\n', head), end < 0 ? "" : string.Concat(lines[(end + 1)..].Select(l => l + "\n")))
+                (
+                    string.Join('\n', input),
+                    separatorIndex < 0 ? "" : string.Concat(lines[(separatorIndex + 1)..].Select(l => l + "\n"))
+                )
             );
         }
     }
@@ -32,10 +35,10 @@ internal sealed class TraceScript
     public string Replay(Func<IEnumerable<string>, string> run)
     {
         var text = new StringBuilder();
-        foreach (var (head, _) in _blocks)
+        foreach (var (input, _) in _blocks)
         {
-            var commands = head.Split('\n').Where(line => line.Length > 0 && line[0] != '#').ToList();
-            text.Append(text.Length > 0 ? "\n" : "").Append(head).Append('\n');
+            var commands = input.Split('\n').Where(line => line.Length > 0 && line[0] != '#').ToList();
+            text.Append(text.Length > 0 ? "\n" : "").Append(input).Append('\n');
             if (commands.Count > 0)
             {
                 text.Append(Separator).Append('\n').Append(run(commands));

@@ -8,10 +8,10 @@ namespace Ordo.Raft.Tests.Traces;
 /// </summary>
 public sealed class TraceTests
 {
-    public static TheoryData<string> Scripts()
+    public static TheoryData<string> ScriptNames()
     {
         var scripts = new TheoryData<string>();
-        foreach (var path in Directory.GetFiles(SourceFolder(), "*.txt").Order(StringComparer.Ordinal))
+        foreach (var path in Directory.GetFiles(GetScriptDirectory(), "*.txt").Order(StringComparer.Ordinal))
         {
             scripts.Add(Path.GetFileNameWithoutExtension(path));
         }
@@ -20,10 +20,10 @@ public sealed class TraceTests
     }
 
     [Theory]
-    [MemberData(nameof(Scripts))]
-    public void The_trace_is_the_one_expected(string script)
+    [MemberData(nameof(ScriptNames))]
+    public void Script_produces_the_expected_trace(string script)
     {
-        var path = Path.Combine(SourceFolder(), script + ".txt");
+        var path = Path.Combine(GetScriptDirectory(), script + ".txt");
         var expected = File.ReadAllText(path);
         var interpreter = new TraceInterpreter();
         var actual = new TraceScript(expected).Replay(interpreter.Run);
@@ -36,9 +36,9 @@ public sealed class TraceTests
             Assert.Equal(expected, actual);
         }
 
-        Assert.DoesNotContain(TraceInterpreter.Failure, actual, StringComparison.Ordinal);
+        Assert.DoesNotContain(TraceInterpreter.FailurePrefix, actual, StringComparison.Ordinal);
     }
 
-    private static string SourceFolder([CallerFilePath] string thisFile = "") =>
+    private static string GetScriptDirectory([CallerFilePath] string thisFile = "") =>
         Path.Combine(Path.GetDirectoryName(thisFile)!, "Scripts");
 }

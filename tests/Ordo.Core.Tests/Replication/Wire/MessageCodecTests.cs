@@ -10,11 +10,11 @@ public sealed class MessageCodecTests
 {
     private static readonly Term Term = new(7);
 
-    public static TheoryData<PeerMessage> Messages() =>
+    public static TheoryData<PeerMessage> SampleMessages() =>
         [
             new PreVoteRequest(Term, new LogIndex(9), new Term(6)),
             new PreVoteReply(Term, Granted: true),
-            new VoteRequest(Term, new LogIndex(long.MaxValue), new Term(6), Transfer: true),
+            new VoteRequest(Term, new LogIndex(long.MaxValue), new Term(6), IsLeadershipTransfer: true),
             new VoteReply(Term, Granted: false),
             new AppendAccepted(Term, new LogIndex(300)),
             new AppendRejected(Term, new LogIndex(300), new LogIndex(2), new Term(1)),
@@ -25,123 +25,128 @@ public sealed class MessageCodecTests
             new ReadIndexReply(Term, 77, new LogIndex(4)),
             new SnapshotProgress(Term, new LogIndex(4), 1 << 20),
             new TimeoutNow(Term),
-            new ForwardRefused(3, 14, Missing: true, Reason: null),
-            new ForwardRefused(3, 14, Missing: false, Reason: "The disk is full."),
+            new ForwardRejected(3, 14, HasMissingCommands: true, Reason: null),
+            new ForwardRejected(3, 14, HasMissingCommands: false, Reason: "The disk is full."),
             new MemberStatus(
-                OrderRole.Leader,
+                ConsensusRole.Leader,
                 new LogIndex(5),
-                new AgeWord(1_790_812_800_000, IsConfirmed: true),
-                new Incarnation(1UL << 40, 9),
+                new ClusterTimeReport(1_790_812_800_000, IsConfirmed: true),
+                new IncarnationRecord(1UL << 40, 9),
                 new StateHash(ulong.MaxValue, 1)
             ),
         ];
 
     [Theory]
-    [MemberData(nameof(Messages))]
-    public void A_message_comes_back_as_it_was(PeerMessage message) => Assert.Equal(message, RoundTrip(message));
+    [MemberData(nameof(SampleMessages))]
+    public void Message_round_trips(PeerMessage message) => Assert.Equal(message, RoundTrip(message));
 
     [Fact]
-    public void Entries_come_back_with_their_indexes()
+    public void Entries_round_trip_with_their_indexes()
     {
-        Entry[] entries =
+        RaftEntry[] entries =
         [
             new(new LogIndex(11), new Term(2), EntryKind.Command, new byte[] { 1, 2, 3 }),
             new(new LogIndex(12), new Term(7), EntryKind.NoOp, default),
         ];
         var request = new AppendRequest(Term, new LogIndex(10), new Term(2), new LogIndex(9), entries);
-        var read = Assert.IsType<AppendRequest>(RoundTrip(request));
+        var decoded = Assert.IsType<AppendRequest>(RoundTrip(request));
         Assert.Equal(
-            (request.Previous, request.PreviousTerm, request.Commit),
-            (read.Previous, read.PreviousTerm, read.Commit)
+            (request.PrevLogIndex, request.PrevLogTerm, request.LeaderCommit),
+            (decoded.PrevLogIndex, decoded.PrevLogTerm, decoded.LeaderCommit)
         );
-        Assert.Equal(entries.Select(Shape), read.Entries.ToArray().Select(Shape));
+        Assert.Equal(entries.Select(ToComparable), decoded.Entries.ToArray().Select(ToComparable));
 
-        static (LogIndex, Term, EntryKind, string) Shape(Entry entry) =>
+        static (LogIndex, Term, EntryKind, string) ToComparable(RaftEntry entry) =>
             (entry.Index, entry.Term, entry.Kind, Convert.ToHexString(entry.Command.Span));
     }
 
     [Fact]
-    public void Commands_and_chunks_come_back_byte_by_byte()
+    public void Forwarded_commands_and_snapshot_chunks_round_trip()
     {
         var forwarded = Assert.IsType<ForwardedCommands>(
             RoundTrip(new ForwardedCommands(2, 5, [new byte[] { 9 }, Array.Empty<byte>()]))
         );
-        Assert.Equal((2UL, 5UL, 2), (forwarded.Boot, forwarded.First, forwarded.Commands.Count));
+        Assert.Equal((2UL, 5UL, 2), (forwarded.Incarnation, forwarded.FirstNumber, forwarded.Commands.Count));
         Assert.Equal([9], forwarded.Commands[0].ToArray());
         var chunk = Assert.IsType<SnapshotChunk>(
             RoundTrip(new SnapshotChunk(Term, new LogIndex(4), new Term(3), 2, 5, new byte[] { 1, 2, 3 }))
         );
         Assert.Equal([1, 2, 3], chunk.Bytes.ToArray());
-        Assert.Equal((2L, 5L), (chunk.Offset, chunk.Total));
+        Assert.Equal((2L, 5L), (chunk.Offset, chunk.TotalBytes));
     }
 
     [Fact]
-    public void Random_and_damaged_bytes_are_refused_or_read_but_never_break_anything()
+    public void Decoders_do_not_throw_on_random_or_corrupt_bytes()
     {
         var random = new SeededRandom((ulong)TestSeed.Get());
-        var samples = Messages().Select(row => Encode(row.Data)).ToList();
+        var samples = SampleMessages().Select(row => Encode(row.Data)).ToList();
         for (var run = 0; run < 20_000; run++)
         {
-            var bytes = random.Chance(0.5) ? Noise(random) : Damaged(random, samples[random.Below(samples.Count)]);
+            var bytes = random.NextBool(0.5)
+                ? CreateRandomBytes(random)
+                : CreateCorruptCopy(random, samples[random.Next(samples.Count)]);
             _ = MessageCodec.TryRead(bytes);
-            _ = HelloCodec.Read(bytes);
+            _ = HandshakeCodec.Read(bytes);
             _ = LogRecord.TryRead(bytes);
-            _ = RosterCodec.TryRead(bytes);
+            _ = ClusterConfigurationCodec.TryRead(bytes);
         }
     }
 
     [Fact]
-    public void A_frame_is_taken_only_whole_and_only_with_its_checksum()
+    public void Frame_is_accepted_only_when_complete_and_its_checksum_matches()
     {
         var writer = new ByteWriter();
         FrameCodec.Write(writer, new CommitNotice(Term, new LogIndex(5)));
         var frame = writer.ToArray();
         for (var length = 0; length < frame.Length; length++)
         {
-            var part = new ReadOnlySequence<byte>(frame.AsMemory(0, length));
-            Assert.Equal(FrameRead.Incomplete, FrameCodec.TryRead(ref part, out _));
+            var prefix = new ReadOnlySequence<byte>(frame.AsMemory(0, length));
+            Assert.Equal(FrameReadStatus.Incomplete, FrameCodec.TryRead(ref prefix, out _));
         }
 
-        for (var at = 0; at < frame.Length; at++)
+        for (var offset = 0; offset < frame.Length; offset++)
         {
             var flipped = frame.ToArray();
-            flipped[at] ^= 1;
+            flipped[offset] ^= 1;
             var received = new ReadOnlySequence<byte>(flipped);
-            Assert.NotEqual(FrameRead.Frame, FrameCodec.TryRead(ref received, out _));
+            Assert.NotEqual(FrameReadStatus.Complete, FrameCodec.TryRead(ref received, out _));
         }
     }
 
     [Fact]
-    public void A_greeting_of_another_version_is_answered_with_both_versions()
+    public void Handshake_with_another_protocol_version_is_rejected()
     {
         var writer = new ByteWriter();
-        HelloCodec.Write(writer, new Hello(new MemberId(1), new MemberId(2), Guid.NewGuid(), Roster: null));
+        HandshakeCodec.Write(
+            writer,
+            new Handshake(new MemberId(1), new MemberId(2), Guid.NewGuid(), Configuration: null)
+        );
         var payload = writer.ToArray()[FrameCodec.HeaderBytes..];
-        Assert.Null(HelloCodec.Read(payload).Refusal);
+        Assert.Null(HandshakeCodec.Read(payload).Rejection);
         payload[4] = 99;
-        Assert.Contains("version 99", HelloCodec.Read(payload).Refusal, StringComparison.Ordinal);
+        Assert.Contains("version 99", HandshakeCodec.Read(payload).Rejection, StringComparison.Ordinal);
     }
 
-    private static byte[] Noise(SeededRandom random)
+    private static byte[] CreateRandomBytes(SeededRandom random)
     {
-        var bytes = new byte[random.Below(200)];
+        var bytes = new byte[random.Next(200)];
         for (var i = 0; i < bytes.Length; i++)
         {
-            bytes[i] = (byte)random.NextBits();
+            bytes[i] = (byte)random.NextUInt64();
         }
 
-        if (bytes.Length > 0 && random.Chance(0.7))
+        if (bytes.Length > 0 && random.NextBool(0.7))
         {
-            bytes[0] = (byte)random.Below(40);
+            bytes[0] = (byte)random.Next(40);
         }
 
         return bytes;
     }
 
-    private static byte[] Damaged(SeededRandom random, byte[] sample)
+    private static byte[] CreateCorruptCopy(SeededRandom random, byte[] sample)
     {
-        var bytes = sample.AsSpan(0, 1 + random.Below(sample.Length)).ToArray();
-        bytes[random.Below(bytes.Length)] ^= (byte)(1 << random.Below(8));
+        var bytes = sample.AsSpan(0, 1 + random.Next(sample.Length)).ToArray();
+        bytes[random.Next(bytes.Length)] ^= (byte)(1 << random.Next(8));
         return bytes;
     }
 

@@ -5,38 +5,40 @@ namespace Ordo.Storage.Tests;
 public sealed class MemoryDiskTests
 {
     [Fact]
-    public void What_was_flushed_survives_every_crash() => Seeds.Run(50, 50, random =>
+    public void Flushed_data_survives_power_loss() => SeededTestRunner.Run(50, 50, random =>
         {
             var disk = new MemoryDisk();
-            using (var file = Create(disk, "file"))
+            using (var file = CreateDurableFile(disk, "file"))
             {
-                file.Write(0, Filled(5000, 1));
+                file.Write(0, CreateBytes(5000, 1));
                 file.Flush();
-                file.Write(0, Filled(5000, 2));
+                file.Write(0, CreateBytes(5000, 2));
             }
 
-            disk.Crash(random);
-            Assert.All(disk.ContentOf("file"), value => Assert.InRange(value, 1, 2));
-            Assert.Equal(5000, disk.ContentOf("file").Length);
+            disk.SimulatePowerLoss(random);
+            Assert.All(disk.ReadAllBytes("file"), value => Assert.InRange(value, 1, 2));
+            Assert.Equal(5000, disk.ReadAllBytes("file").Length);
         });
 
     [Fact]
-    public void Unflushed_writes_are_lost_kept_and_torn_at_sectors()
+    public void Unflushed_writes_can_be_lost_kept_or_torn_at_sector_boundaries()
     {
         var outcomes = new HashSet<string>();
         for (ulong seed = 1; seed <= 300; seed++)
         {
             var disk = new MemoryDisk();
-            using (var file = Create(disk, "file"))
+            using (var file = CreateDurableFile(disk, "file"))
             {
-                file.Write(0, Filled(2048, 1));
+                file.Write(0, CreateBytes(2048, 1));
                 file.Flush();
-                file.Write(256, Filled(1024, 2));
+                file.Write(256, CreateBytes(1024, 2));
             }
 
-            disk.Crash(new SeededRandom(seed));
-            var content = disk.ContentOf("file");
-            var changes = Enumerable.Range(0, content.Length).Where(at => at == 0 || content[at - 1] != content[at]);
+            disk.SimulatePowerLoss(new SeededRandom(seed));
+            var content = disk.ReadAllBytes("file");
+            var changes = Enumerable
+                .Range(0, content.Length)
+                .Where(offset => offset == 0 || content[offset - 1] != content[offset]);
             outcomes.Add(string.Join(' ', changes));
         }
 
@@ -48,31 +50,31 @@ public sealed class MemoryDiskTests
     }
 
     [Fact]
-    public void Of_two_unflushed_writes_to_one_place_the_earlier_never_covers_the_later() => Seeds.Run(50, 50, random =>
+    public void Later_write_to_the_same_offset_wins_after_a_flush() => SeededTestRunner.Run(50, 50, random =>
         {
             var disk = new MemoryDisk();
-            using var file = Create(disk, "file");
-            file.Write(0, Filled(1024, 1));
-            file.Write(0, Filled(1024, 2));
+            using var file = CreateDurableFile(disk, "file");
+            file.Write(0, CreateBytes(1024, 1));
+            file.Write(0, CreateBytes(1024, 2));
             file.Flush();
-            disk.Crash(random);
-            Assert.All(disk.ContentOf("file"), value => Assert.Equal(2, value));
+            disk.SimulatePowerLoss(random);
+            Assert.All(disk.ReadAllBytes("file"), value => Assert.Equal(2, value));
         });
 
     [Fact]
-    public void Names_are_kept_or_undone_each_on_its_own_until_the_directory_is_flushed()
+    public void Unflushed_directory_changes_are_kept_or_lost_independently()
     {
         var outcomes = new HashSet<string>();
         for (ulong seed = 1; seed <= 200; seed++)
         {
             var disk = new MemoryDisk();
-            Create(disk, "gone").Dispose();
-            Create(disk, "old").Dispose();
+            CreateDurableFile(disk, "gone").Dispose();
+            CreateDurableFile(disk, "old").Dispose();
             disk.Rename("old", "new");
             disk.Delete("gone");
             disk.Create("fresh").Dispose();
-            disk.Crash(new SeededRandom(seed));
-            outcomes.Add(string.Join(' ', disk.List()));
+            disk.SimulatePowerLoss(new SeededRandom(seed));
+            outcomes.Add(string.Join(' ', disk.ListFiles()));
         }
 
         Assert.Equal(8, outcomes.Count);
@@ -81,131 +83,131 @@ public sealed class MemoryDiskTests
     }
 
     [Fact]
-    public void The_same_seed_gives_the_same_crash()
+    public void Same_seed_produces_the_same_crash()
     {
-        Assert.Equal(Crashed(5), Crashed(5));
-        Assert.NotEqual(Crashed(5), Crashed(6));
+        Assert.Equal(GetContentAfterCrash(5), GetContentAfterCrash(5));
+        Assert.NotEqual(GetContentAfterCrash(5), GetContentAfterCrash(6));
 
-        static byte[] Crashed(ulong seed)
+        static byte[] GetContentAfterCrash(ulong seed)
         {
             var disk = new MemoryDisk();
-            using var file = Create(disk, "file");
-            file.Write(0, Filled(100_000, 7));
-            file.Write(50_000, Filled(100_000, 8));
-            disk.Crash(new SeededRandom(seed));
-            return disk.ContentOf("file");
+            using var file = CreateDurableFile(disk, "file");
+            file.Write(0, CreateBytes(100_000, 7));
+            file.Write(50_000, CreateBytes(100_000, 8));
+            disk.SimulatePowerLoss(new SeededRandom(seed));
+            return disk.ReadAllBytes("file");
         }
     }
 
     [Fact]
-    public void A_killed_process_loses_its_locks_and_handles_but_no_writes()
+    public void Process_kill_drops_locks_and_handles_but_keeps_writes()
     {
         var disk = new MemoryDisk();
-        var lockOfTheDead = disk.TryLock("lock");
-        Assert.NotNull(lockOfTheDead);
+        var staleLock = disk.TryLock("lock");
+        Assert.NotNull(staleLock);
         Assert.Null(disk.TryLock("lock"));
         var file = disk.Create("file");
         file.Write(0, "abc"u8);
-        disk.Kill();
+        disk.SimulateProcessKill();
         Assert.Throws<IOException>(() => file.Write(0, "x"u8));
         Assert.Throws<IOException>(file.Flush);
-        Assert.Equal("abc"u8, disk.ContentOf("file"));
-        using var next = StorageLock.Take(disk);
-        lockOfTheDead.Dispose();
-        Assert.Throws<DirectoryLockedException>(() => StorageLock.Take(disk));
+        Assert.Equal("abc"u8, disk.ReadAllBytes("file"));
+        using var newLock = StorageLock.Acquire(disk);
+        staleLock.Dispose();
+        Assert.Throws<DirectoryLockedException>(() => StorageLock.Acquire(disk));
     }
 
     [Fact]
-    public void What_a_failed_flush_lost_is_seen_until_the_crash_and_no_later_flush_saves_it()
+    public void Data_from_a_failed_flush_is_lost_on_power_loss_despite_later_flushes()
     {
         var disk = new MemoryDisk();
-        using var file = Create(disk, "file");
+        using var file = CreateDurableFile(disk, "file");
         file.Write(0, "one"u8);
         file.Flush();
         file.Write(0, "two"u8);
-        disk.FailFlush();
+        disk.InjectFlushFailure();
         Assert.Throws<IOException>(file.Flush);
         file.Flush();
-        Assert.Equal("two"u8, disk.ContentOf("file"));
-        disk.Crash(new SeededRandom(1));
-        Assert.Equal("one"u8, disk.ContentOf("file"));
+        Assert.Equal("two"u8, disk.ReadAllBytes("file"));
+        disk.SimulatePowerLoss(new SeededRandom(1));
+        Assert.Equal("one"u8, disk.ReadAllBytes("file"));
     }
 
     [Fact]
-    public void Faults_strike_when_they_are_aimed_and_once()
+    public void Injected_faults_fire_at_the_configured_operation()
     {
         var disk = new MemoryDisk();
-        using var file = Create(disk, "file");
-        disk.FailWrite(after: 2, keptBytes: 1);
+        using var file = CreateDurableFile(disk, "file");
+        disk.InjectWriteFailure(after: 2, partialBytes: 1);
         file.Write(0, "aa"u8);
         file.Write(0, "bb"u8);
         Assert.Throws<IOException>(() => file.Write(0, "cc"u8));
-        Assert.Equal("cb"u8, disk.ContentOf("file"));
+        Assert.Equal("cb"u8, disk.ReadAllBytes("file"));
         file.Write(0, "dd"u8);
 
-        disk.FailFlush(after: 1);
+        disk.InjectFlushFailure(after: 1);
         file.Flush();
         Assert.Throws<IOException>(disk.FlushDirectory);
         disk.FlushDirectory();
 
-        disk.FailAllAfter(1);
+        disk.InjectPermanentFailure(1);
         file.Flush();
         Assert.Throws<IOException>(file.Flush);
         Assert.Throws<IOException>(() => disk.Delete("file"));
         Assert.Throws<IOException>(() => file.SetLength(0));
-        disk.Kill();
+        disk.SimulateProcessKill();
         disk.Open("file").Write(0, "ee"u8);
     }
 
     [Fact]
-    public void A_full_disk_takes_what_fits_and_room_comes_back_with_a_deletion()
+    public void Full_disk_writes_partially_and_deletion_frees_space()
     {
         var disk = new MemoryDisk(capacityBytes: 100);
-        using var file = Create(disk, "file");
-        file.Write(0, Filled(60, 1));
+        using var file = CreateDurableFile(disk, "file");
+        file.Write(0, CreateBytes(60, 1));
         Assert.Equal(40, disk.FreeBytes);
-        using var other = Create(disk, "other");
-        Assert.Throws<DiskFullException>(() => other.Write(0, Filled(50, 2)));
-        Assert.Equal((40, 0), (disk.ContentOf("other").Length, disk.FreeBytes));
-        file.Write(0, Filled(60, 3));
+        using var other = CreateDurableFile(disk, "other");
+        Assert.Throws<DiskFullException>(() => other.Write(0, CreateBytes(50, 2)));
+        Assert.Equal((40, 0), (disk.ReadAllBytes("other").Length, disk.FreeBytes));
+        file.Write(0, CreateBytes(60, 3));
         disk.Delete("file");
-        other.Write(0, Filled(100, 2));
-        Assert.Throws<DiskFullException>(() => other.Write(500, Filled(1, 2)));
+        other.Write(0, CreateBytes(100, 2));
+        Assert.Throws<DiskFullException>(() => other.Write(500, CreateBytes(1, 2)));
         Assert.Equal(100, other.Length);
     }
 
     [Fact]
-    public void Content_is_what_a_plain_array_would_hold() => Seeds.Run(100, 100, random =>
+    public void Sparse_buffer_matches_a_plain_array() => SeededTestRunner.Run(100, 100, random =>
         {
-            var sparse = new SparseBytes();
-            var plain = Array.Empty<byte>();
+            var sparse = new SparseBuffer();
+            var expected = Array.Empty<byte>();
             for (var step = 0; step < 60; step++)
             {
-                if (random.Chance(0.2))
+                if (random.NextBool(0.2))
                 {
-                    var length = random.Below(20_000);
+                    var length = random.Next(20_000);
                     sparse.SetLength(length);
-                    Array.Resize(ref plain, length);
+                    Array.Resize(ref expected, length);
                     continue;
                 }
 
-                var offset = random.Below(20_000);
-                var bytes = Filled(random.Below(6000), (byte)random.Below(3));
+                var offset = random.Next(20_000);
+                var bytes = CreateBytes(random.Next(6000), (byte)random.Next(3));
                 sparse.Write(offset, bytes);
-                Array.Resize(ref plain, Math.Max(plain.Length, offset + bytes.Length));
-                bytes.CopyTo(plain, offset);
-                Assert.Equal(plain, sparse.ToArray());
+                Array.Resize(ref expected, Math.Max(expected.Length, offset + bytes.Length));
+                bytes.CopyTo(expected, offset);
+                Assert.Equal(expected, sparse.ToArray());
             }
 
-            Assert.Equal(plain, sparse.Copy().ToArray());
+            Assert.Equal(expected, sparse.Copy().ToArray());
         });
 
-    private static IDiskFile Create(MemoryDisk disk, string name)
+    private static IDiskFile CreateDurableFile(MemoryDisk disk, string name)
     {
         var file = disk.Create(name);
         disk.FlushDirectory();
         return file;
     }
 
-    private static byte[] Filled(int length, byte value) => [.. Enumerable.Repeat(value, length)];
+    private static byte[] CreateBytes(int length, byte value) => [.. Enumerable.Repeat(value, length)];
 }

@@ -5,35 +5,35 @@ namespace Ordo.Storage.Tests;
 /// <summary>A small log of a test member: opening, records that can be told apart, and where their bytes are.</summary>
 internal static class TestLog
 {
-    public static readonly LogIdentity Identity = new(
+    public static readonly StorageIdentity Identity = new(
         new Guid("0f1e2d3c-4b5a-6978-8796-a5b4c3d2e1f0"),
         new MemberId(2)
     );
 
-    public static readonly WalOptions Small = new()
+    public static readonly WalOptions SmallOptions = new()
     {
         SegmentBytes = 4096,
         MaxPayloadBytes = 2048,
         ReserveBytes = 256,
     };
 
-    public static WriteAheadLog Open(IDisk disk, WalOptions? options = null, LogIdentity? identity = null) =>
+    public static WriteAheadLog Open(IDisk disk, WalOptions? options = null, StorageIdentity? identity = null) =>
         Open(disk, out _, options, identity);
 
     public static WriteAheadLog Open(
         IDisk disk,
-        out List<Recovered> recovered,
+        out List<RecoveredRecord> recovered,
         WalOptions? options = null,
-        LogIdentity? identity = null
+        StorageIdentity? identity = null
     )
     {
-        var found = recovered = [];
-        return WriteAheadLog.Open(disk, identity ?? Identity, options ?? Small, (number, generation, payload) =>
-            found.Add(new Recovered(number, generation, payload.ToArray()))
+        var records = recovered = [];
+        return WriteAheadLog.Open(disk, identity ?? Identity, options ?? SmallOptions, (number, generation, payload) =>
+            records.Add(new RecoveredRecord(number, generation, payload.ToArray()))
         );
     }
 
-    public static List<Recovered> Recover(IDisk disk, WalOptions? options = null)
+    public static List<RecoveredRecord> Recover(IDisk disk, WalOptions? options = null)
     {
         using var log = Open(disk, out var recovered, options);
         return recovered;
@@ -47,41 +47,46 @@ internal static class TestLog
     }
 
     /// <summary>A payload that only this record has, and whose every byte counts.</summary>
-    public static byte[] Payload(ulong number, int length = 40)
+    public static byte[] CreatePayload(ulong number, int length = 40)
     {
         var random = new SeededRandom(number);
         var bytes = new byte[length];
         var bits = 0UL;
         for (var i = 0; i < length; i++)
         {
-            bytes[i] = (byte)(i % 8 == 0 ? bits = random.NextBits() : bits >>= 8);
+            bytes[i] = (byte)(i % 8 == 0 ? bits = random.NextUInt64() : bits >>= 8);
         }
 
         return bytes;
     }
 
-    /// <summary>A log of that many records, each as <see cref="Payload"/> makes it.</summary>
-    public static MemoryDisk DiskWith(int records, int payloadBytes = 40, WalOptions? options = null)
+    /// <summary>A log of that many records, each as <see cref="CreatePayload"/> makes it.</summary>
+    public static MemoryDisk CreateDisk(int records, int payloadBytes = 40, WalOptions? options = null)
     {
         var disk = new MemoryDisk();
         using var log = Open(disk, options);
         for (var number = 1; number <= records; number++)
         {
-            Append(log, Payload((ulong)number, payloadBytes));
+            Append(log, CreatePayload((ulong)number, payloadBytes));
         }
 
         return disk;
     }
 
-    public static List<RecordItem> RecordsIn(IDisk disk) => [.. LogDump.Read(disk).OfType<RecordItem>()];
+    public static List<RecordItem> ListRecords(IDisk disk) => [.. LogDump.Read(disk).OfType<RecordItem>()];
 
-    public static void AssertRecords(IEnumerable<Recovered> recovered, ulong first, ulong last, int payloadBytes = 40)
+    public static void AssertRecords(
+        IEnumerable<RecoveredRecord> recovered,
+        ulong first,
+        ulong last,
+        int payloadBytes = 40
+    )
     {
         var expected = first;
         foreach (var record in recovered)
         {
             Assert.Equal(expected, record.Number);
-            Assert.Equal(Payload(expected, payloadBytes), record.Payload);
+            Assert.Equal(CreatePayload(expected, payloadBytes), record.Payload);
             expected++;
         }
 
@@ -89,4 +94,4 @@ internal static class TestLog
     }
 }
 
-internal sealed record Recovered(ulong Number, ulong Generation, byte[] Payload);
+internal sealed record RecoveredRecord(ulong Number, ulong Generation, byte[] Payload);

@@ -5,43 +5,43 @@ namespace Ordo.Storage.Tests;
 public sealed class WriteAheadLogTests
 {
     [Fact]
-    public void What_was_flushed_is_there_in_order_after_a_restart()
+    public void Flushed_records_are_recovered_in_order()
     {
-        var disk = TestLog.DiskWith(records: 200);
+        var disk = TestLog.CreateDisk(records: 200);
         TestLog.AssertRecords(TestLog.Recover(disk), 1, 200);
     }
 
     [Fact]
-    public void A_new_log_is_empty_and_stays_so_without_records()
+    public void New_log_stays_empty_across_restarts()
     {
         var disk = new MemoryDisk();
         Assert.Empty(TestLog.Recover(disk));
         Assert.Empty(TestLog.Recover(disk));
-        Assert.Equal(["wal-0000000000000001.log"], disk.List());
+        Assert.Equal(["wal-0000000000000001.log"], disk.ListFiles());
     }
 
     [Fact]
-    public void Records_of_any_size_up_to_the_largest_come_back_as_they_were()
+    public void Records_of_every_allowed_size_round_trip()
     {
         var disk = new MemoryDisk();
-        var options = TestLog.Small with { MaxPayloadBytes = 4096 - 64 - 32 };
+        var options = TestLog.SmallOptions with { MaxPayloadBytes = 4096 - 64 - 32 };
         using (var log = TestLog.Open(disk, options))
         {
             for (var length = 1; length <= options.MaxPayloadBytes; length++)
             {
-                TestLog.Append(log, TestLog.Payload((ulong)length, length));
+                TestLog.Append(log, TestLog.CreatePayload((ulong)length, length));
             }
         }
 
         var recovered = TestLog.Recover(disk, options);
         Assert.Equal(options.MaxPayloadBytes, recovered.Count);
         Assert.All(recovered, record =>
-            Assert.Equal(TestLog.Payload(record.Number, (int)record.Number), record.Payload)
+            Assert.Equal(TestLog.CreatePayload(record.Number, (int)record.Number), record.Payload)
         );
     }
 
     [Fact]
-    public void A_payload_encoded_behind_the_reserved_header_is_the_same_as_a_copied_one()
+    public void Record_encoded_in_place_equals_a_copied_record()
     {
         var disk = new MemoryDisk();
         var record = new ByteWriter();
@@ -50,8 +50,8 @@ public sealed class WriteAheadLogTests
             for (ulong number = 1; number <= 100; number++)
             {
                 WriteAheadLog.StartRecord(record);
-                record.Raw(TestLog.Payload(number));
-                Assert.Equal(number, log.Write(record).Record);
+                record.WriteBytes(TestLog.CreatePayload(number));
+                Assert.Equal(number, log.Write(record).RecordNumber);
                 log.Flush();
             }
         }
@@ -60,15 +60,15 @@ public sealed class WriteAheadLogTests
     }
 
     [Fact]
-    public void A_payload_over_the_limit_is_refused_and_changes_nothing()
+    public void Rejects_an_oversized_payload_without_side_effects()
     {
         using var log = TestLog.Open(new MemoryDisk());
-        Assert.Throws<ArgumentOutOfRangeException>(() => log.Write(new byte[TestLog.Small.MaxPayloadBytes + 1]));
-        Assert.Equal(1UL, TestLog.Append(log, "a"u8).Record);
+        Assert.Throws<ArgumentOutOfRangeException>(() => log.Write(new byte[TestLog.SmallOptions.MaxPayloadBytes + 1]));
+        Assert.Equal(1UL, TestLog.Append(log, "a"u8).RecordNumber);
     }
 
     [Fact]
-    public void A_second_record_before_the_flush_of_the_first_is_refused()
+    public void Rejects_a_second_write_before_the_first_is_flushed()
     {
         using var log = TestLog.Open(new MemoryDisk());
         Assert.Throws<InvalidOperationException>(log.Flush);
@@ -76,65 +76,65 @@ public sealed class WriteAheadLogTests
         Assert.Throws<InvalidOperationException>(() => log.Write("b"u8));
         log.Flush();
         Assert.Throws<InvalidOperationException>(log.Flush);
-        Assert.Equal((1UL, 1UL, 1L), (log.LastRecord, log.FlushedRecord, log.FlushCount));
-        Assert.Equal(RecordHeader.RecordBytesFor(payloadBytes: 1), log.FlushedBytes);
+        Assert.Equal((1UL, 1UL, 1L), (log.LastRecordNumber, log.FlushedRecordNumber, log.FlushCount));
+        Assert.Equal(RecordHeader.GetRecordBytes(payloadBytes: 1), log.FlushedBytes);
     }
 
     [Fact]
-    public void A_record_that_does_not_fit_opens_the_next_segment()
+    public void Record_that_does_not_fit_starts_a_new_segment()
     {
         using var log = TestLog.Open(new MemoryDisk());
         Assert.Equal(new WalPosition(1, 1), TestLog.Append(log, new byte[2000]));
-        Assert.False(log.StartsSegment(1900));
-        Assert.True(log.StartsSegment(2000));
+        Assert.False(log.NeedsNewSegment(1900));
+        Assert.True(log.NeedsNewSegment(2000));
         Assert.Equal(new WalPosition(2, 2), TestLog.Append(log, new byte[2000]));
-        Assert.Equal((2, 2UL, 1UL), (log.SegmentCount, log.Generation, log.OldestGeneration));
+        Assert.Equal((2, 2UL, 1UL), (log.SegmentCount, log.ActiveGeneration, log.OldestGeneration));
     }
 
     [Fact]
-    public void A_restart_goes_on_in_the_same_segment_with_the_next_number()
+    public void Restart_continues_in_the_same_segment_with_the_next_number()
     {
-        var disk = TestLog.DiskWith(records: 3);
+        var disk = TestLog.CreateDisk(records: 3);
         for (ulong number = 4; number <= 100; number++)
         {
             using var log = TestLog.Open(disk);
-            Assert.Equal(number, TestLog.Append(log, TestLog.Payload(number)).Record);
+            Assert.Equal(number, TestLog.Append(log, TestLog.CreatePayload(number)).RecordNumber);
         }
 
         TestLog.AssertRecords(TestLog.Recover(disk), 1, 100);
-        Assert.Equal(2, disk.List().Count(name => name.StartsWith("wal-", StringComparison.Ordinal)));
+        Assert.Equal(2, disk.ListFiles().Count(name => name.StartsWith("wal-", StringComparison.Ordinal)));
     }
 
     [Fact]
-    public void Options_may_change_between_two_runs()
+    public void Options_can_change_between_restarts()
     {
-        var disk = TestLog.DiskWith(records: 100);
-        var larger = new WalOptions
+        var disk = TestLog.CreateDisk(records: 100);
+        var largerOptions = new WalOptions
         {
             SegmentBytes = 16384,
             MaxPayloadBytes = 10_000,
             ReserveBytes = 256,
         };
-        using (var log = TestLog.Open(disk, larger))
+        using (var log = TestLog.Open(disk, largerOptions))
         {
             TestLog.Append(log, new byte[10_000]);
-            log.ReleaseBefore(log.Generation);
+            log.ReleaseSegmentsBefore(log.ActiveGeneration);
         }
 
-        Assert.Equal(101UL, Assert.Single(TestLog.Recover(disk, larger)).Number);
+        Assert.Equal(101UL, Assert.Single(TestLog.Recover(disk, largerOptions)).Number);
         Assert.Equal(101UL, Assert.Single(TestLog.Recover(disk)).Number);
     }
 
     [Fact]
-    public void Impossible_options_are_refused_by_name()
+    public void Rejects_invalid_options_and_names_the_option()
     {
         foreach (
             var (options, name) in new[]
             {
-                (TestLog.Small with { SegmentBytes = 100 }, "SegmentBytes"),
-                (TestLog.Small with { SegmentBytes = 4097 }, "SegmentBytes"),
-                (TestLog.Small with { MaxPayloadBytes = 4096 }, "MaxPayloadBytes"),
-                (TestLog.Small with { ReserveBytes = 4000 }, "ReserveBytes"),
+                (TestLog.SmallOptions with { SegmentBytes = 100 }, "SegmentBytes"),
+                (TestLog.SmallOptions with { SegmentBytes = 4097 }, "SegmentBytes"),
+                (TestLog.SmallOptions with { MaxPayloadBytes = 4096 }, "MaxPayloadBytes"),
+                (TestLog.SmallOptions with { ReserveBytes = 4000 }, "ReserveBytes"),
             }
         )
         {
@@ -146,7 +146,7 @@ public sealed class WriteAheadLogTests
     }
 
     [Fact]
-    public void An_empty_record_is_not_handed_over_and_its_number_is_used_up()
+    public void Empty_record_consumes_a_number_but_is_not_replayed()
     {
         var disk = new MemoryDisk();
         using (var log = TestLog.Open(disk))
@@ -160,39 +160,39 @@ public sealed class WriteAheadLogTests
     }
 
     [Fact]
-    public void Released_segments_are_used_again_and_disk_use_stays_bounded()
+    public void Released_segments_are_reused_and_disk_usage_stays_bounded()
     {
         var disk = new MemoryDisk();
         using var log = TestLog.Open(disk);
         for (ulong number = 1; number <= 5000; number++)
         {
-            var position = TestLog.Append(log, TestLog.Payload(number));
+            var position = TestLog.Append(log, TestLog.CreatePayload(number));
             if (number % 100 == 0)
             {
-                log.ReleaseBefore(position.Generation);
+                log.ReleaseSegmentsBefore(position.Generation);
                 Assert.Equal(1, log.SegmentCount);
                 Assert.InRange(log.DiskBytes, 4096, 3 * 4096);
-                Assert.Equal(log.DiskBytes, disk.List().Sum(name => disk.ContentOf(name).Length));
+                Assert.Equal(log.DiskBytes, disk.ListFiles().Sum(name => disk.ReadAllBytes(name).Length));
             }
         }
 
-        Assert.True(log.Generation > 50);
+        Assert.True(log.ActiveGeneration > 50);
     }
 
     [Fact]
-    public void The_segment_with_the_newest_record_is_never_released()
+    public void Segment_with_the_newest_record_is_never_released()
     {
-        var disk = TestLog.DiskWith(records: 100);
+        var disk = TestLog.CreateDisk(records: 100);
         using (var log = TestLog.Open(disk))
         {
-            log.ReleaseBefore(ulong.MaxValue);
+            log.ReleaseSegmentsBefore(ulong.MaxValue);
         }
 
         Assert.Equal(100UL, TestLog.Recover(disk)[^1].Number);
     }
 
     [Fact]
-    public void Nothing_of_an_earlier_generation_is_recovered_from_a_segment_used_again()
+    public void Stale_records_in_a_reused_segment_are_not_recovered()
     {
         // Equal records at equal offsets: the stale ones behind the newest record differ in nothing but the generation
         // they were written in.
@@ -202,62 +202,65 @@ public sealed class WriteAheadLogTests
         {
             using var log = TestLog.Open(disk, out var recovered);
             Assert.Equal(written, recovered.Count == 0 ? 0 : recovered[^1].Number);
-            log.ReleaseBefore(log.Generation);
+            log.ReleaseSegmentsBefore(log.ActiveGeneration);
             for (var i = 0; i < run % 7; i++)
             {
-                written = TestLog.Append(log, new byte[500]).Record;
+                written = TestLog.Append(log, new byte[500]).RecordNumber;
             }
 
-            while (log.Prepare() != SpareState.Ready) { }
+            while (log.PreallocateSpareSegment() != SpareSegmentState.Ready) { }
         }
 
-        Assert.Contains(disk.List(), name => name.StartsWith("spare-", StringComparison.Ordinal));
+        Assert.Contains(disk.ListFiles(), name => name.StartsWith("spare-", StringComparison.Ordinal));
     }
 
     [Fact]
-    public void Only_the_generation_in_the_checksum_keeps_a_stale_record_from_being_read()
+    public void Generation_in_the_checksum_invalidates_stale_records()
     {
         // The worst case: the new use of the segment starts with the very record number that the old one started with.
-        var old = TestLog.DiskWith(records: 20).ContentOf("wal-0000000000000001.log");
+        var staleSegment = TestLog.CreateDisk(records: 20).ReadAllBytes("wal-0000000000000001.log");
         foreach (var (generation, records) in new[] { (1UL, 20), (2UL, 0) })
         {
             var disk = new MemoryDisk();
-            new SegmentHeader(TestLog.Identity, generation, FirstRecord: 1, 4096).Write(old);
-            disk.Plant(SegmentName.OfSegment(generation), old);
+            new SegmentHeader(TestLog.Identity, generation, FirstRecordNumber: 1, 4096).Write(staleSegment);
+            disk.SetFileContent(SegmentFileName.ForSegment(generation), staleSegment);
             Assert.Equal(records, TestLog.Recover(disk).Count);
         }
     }
 
     [Fact]
-    public void The_log_of_another_cluster_or_member_is_refused()
+    public void Rejects_the_log_of_another_cluster_or_member()
     {
-        var disk = TestLog.DiskWith(records: 3);
+        var disk = TestLog.CreateDisk(records: 3);
         var otherMember = TestLog.Identity with { Member = new MemberId(3) };
-        var otherCluster = TestLog.Identity with { Cluster = Guid.Parse("99999999-0000-0000-0000-000000000000") };
-        var refusal = Assert.Throws<WrongIdentityException>(() => TestLog.Open(disk, identity: otherMember));
-        Assert.Equal((TestLog.Identity, otherMember), (refusal.Found, refusal.Expected));
+        var otherCluster = TestLog.Identity with { ClusterId = Guid.Parse("99999999-0000-0000-0000-000000000000") };
+        var exception = Assert.Throws<IdentityMismatchException>(() => TestLog.Open(disk, identity: otherMember));
+        Assert.Equal((TestLog.Identity, otherMember), (exception.Actual, exception.Expected));
         Assert.Equal(
             "'wal-0000000000000001.log' belongs to member 2 of cluster 0f1e2d3c-4b5a-6978-8796-a5b4c3d2e1f0, "
                 + "not to member 3 of cluster 0f1e2d3c-4b5a-6978-8796-a5b4c3d2e1f0: start with the directory of this member.",
-            refusal.Message
+            exception.Message
         );
-        Assert.Throws<WrongIdentityException>(() => TestLog.Open(disk, identity: otherCluster));
+        Assert.Throws<IdentityMismatchException>(() => TestLog.Open(disk, identity: otherCluster));
     }
 
     [Fact]
-    public void A_segment_of_a_newer_format_is_refused_and_left_as_it_is()
+    public void Rejects_a_newer_segment_format_without_modifying_it()
     {
-        var disk = TestLog.DiskWith(records: 100);
-        var name = disk.List()[1];
-        var bytes = disk.ContentOf(name);
+        var disk = TestLog.CreateDisk(records: 100);
+        var name = disk.ListFiles()[1];
+        var bytes = disk.ReadAllBytes(name);
         new FilePrefix(FilePrefix.Segment.Magic, 7).Write(bytes);
-        disk.Plant(name, bytes);
-        var before = disk.Operations;
-        var refusal = Assert.Throws<FormatNewerException>(() => TestLog.Open(disk));
+        disk.SetFileContent(name, bytes);
+        var operationsBefore = disk.OperationCount;
+        var exception = Assert.Throws<FormatTooNewException>(() => TestLog.Open(disk));
         Assert.Equal(
             "'wal-0000000000000002.log' has format 7, this program knows up to 2: start a newer ordo on this directory.",
-            refusal.Message
+            exception.Message
         );
-        Assert.Equal((7U, 2U, before), (refusal.Found, refusal.Newest, disk.Operations));
+        Assert.Equal(
+            (7U, 2U, operationsBefore),
+            (exception.FoundVersion, exception.MaxSupportedVersion, disk.OperationCount)
+        );
     }
 }

@@ -5,63 +5,63 @@ using Ordo.Server.Tests.Hosting;
 
 namespace Ordo.Server.Tests.Http.OpenApi;
 
-public sealed class OpenApiTests(OneMember member) : IClassFixture<OneMember>
+public sealed class OpenApiTests(SingleMemberFixture member) : IClassFixture<SingleMemberFixture>
 {
-    private readonly Api _api = member.Api;
+    private readonly TestApiClient _api = member.Api;
 
     [Fact]
-    public async Task Every_route_of_the_API_is_described_and_no_other()
+    public async Task Documents_exactly_the_mapped_routes()
     {
         var paths = (await _api.GetAsync("/openapi/v1.json")).Json["paths"]!.AsObject();
-        var described = paths.SelectMany(path =>
+        var documented = paths.SelectMany(path =>
             path.Value!.AsObject().Select(operation => $"{operation.Key} {path.Key}")
         );
-        Assert.Equal(Routes().Order(StringComparer.Ordinal), described.Order(StringComparer.Ordinal));
+        Assert.Equal(GetMappedRoutes().Order(StringComparer.Ordinal), documented.Order(StringComparer.Ordinal));
     }
 
     [Fact]
-    public async Task Every_operation_has_a_name_a_summary_its_path_parameters_and_an_answer()
+    public async Task Every_operation_has_an_ID_summary_tag_path_parameters_and_responses()
     {
-        var answer = await _api.GetAsync("/openapi/v1.json");
-        Assert.Equal(HttpStatusCode.OK, answer.Status);
-        var names = new List<string>();
-        foreach (var (path, operations) in answer.Json["paths"]!.AsObject())
+        var response = await _api.GetAsync("/openapi/v1.json");
+        Assert.Equal(HttpStatusCode.OK, response.Status);
+        var operationIds = new List<string>();
+        foreach (var (path, operations) in response.Json["paths"]!.AsObject())
         {
             foreach (var (_, operation) in operations!.AsObject())
             {
-                names.Add((string)operation!["operationId"]!);
+                operationIds.Add((string)operation!["operationId"]!);
                 Assert.NotEmpty((string)operation["summary"]!);
-                Assert.Equal(TagOf(path), (string?)Assert.Single(operation["tags"]!.AsArray()));
+                Assert.Equal(GetExpectedTag(path), (string?)Assert.Single(operation["tags"]!.AsArray()));
                 Assert.True(
                     operation["responses"]!["400"] is not null
                         == (path.StartsWith("/v1/", StringComparison.Ordinal) && path != "/v1/cluster"),
                     path
                 ); // The cluster answers always.
                 Assert.Contains(operation["responses"]!.AsObject(), response => response.Key.StartsWith('2'));
-                var inPath = operation["parameters"]
+                var pathParameters = operation["parameters"]
                     ?.AsArray()
                     .Where(parameter => (string?)parameter!["in"] == "path")
                     .Select(parameter => $"{{{parameter!["name"]}}}")
                     ?? [];
                 Assert.Equal(
                     path.Count(c => c == '{'),
-                    inPath.Count(name => path.Contains(name, StringComparison.Ordinal))
+                    pathParameters.Count(name => path.Contains(name, StringComparison.Ordinal))
                 );
             }
         }
 
-        Assert.Equal(names.Count, names.Distinct(StringComparer.Ordinal).Count());
+        Assert.Equal(operationIds.Count, operationIds.Distinct(StringComparer.Ordinal).Count());
         Assert.Equal(
             ["access", "cluster", "health", "metrics", "sequences", "sessions", "topics"],
-            answer.Json["tags"]!.AsArray().Select(tag => (string)tag!["name"]!).Order(StringComparer.Ordinal)
+            response.Json["tags"]!.AsArray().Select(tag => (string)tag!["name"]!).Order(StringComparer.Ordinal)
         );
     }
 
     /// <summary>The first word of a path behind its version is what it is about.</summary>
-    private static string TagOf(string path) =>
+    private static string GetExpectedTag(string path) =>
         path.Split('/') is [_, "v1", var first, ..] ? first : path.Split('/')[1];
 
-    private IEnumerable<string> Routes() =>
+    private IEnumerable<string> GetMappedRoutes() =>
         member
             .Services.GetRequiredService<EndpointDataSource>()
             .Endpoints.OfType<RouteEndpoint>()

@@ -13,103 +13,110 @@ namespace Ordo.Server.Tests.Runtime;
 /// </summary>
 public sealed class FrameSenderTests : IDisposable
 {
-    private readonly Socket _near = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-    private readonly Socket _far;
-    private readonly CancellationTokenSource _ended = new();
+    private readonly Socket _senderSocket = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+    private readonly Socket _receiverSocket;
+    private readonly CancellationTokenSource _connectionClosed = new();
     private readonly MemberMetrics _metrics = new();
 
     public FrameSenderTests()
     {
         using var listener = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         listener.ReceiveBufferSize = 64 * 1024;
-        _near.SendBufferSize = 64 * 1024;
+        _senderSocket.SendBufferSize = 64 * 1024;
         listener.Bind(new IPEndPoint(IPAddress.Loopback, 0));
         listener.Listen();
-        _near.Connect(listener.LocalEndPoint!);
-        _far = listener.Accept();
+        _senderSocket.Connect(listener.LocalEndPoint!);
+        _receiverSocket = listener.Accept();
     }
 
     public void Dispose()
     {
-        _near.Dispose();
-        _far.Dispose();
-        _ended.Dispose();
+        _senderSocket.Dispose();
+        _receiverSocket.Dispose();
+        _connectionClosed.Dispose();
     }
 
     [Fact]
-    public async Task Messages_arrive_once_and_in_order_also_those_added_while_a_send_waits_for_the_peer()
+    public async Task Messages_arrive_once_and_in_order_under_backpressure()
     {
-        const int messages = 400;
-        var sender = new FrameSender(new NetworkStream(_near), _metrics, _ended);
-        for (var i = 0; i < messages; i++)
+        const int messageCount = 400;
+        var sender = new FrameSender(new NetworkStream(_senderSocket), _metrics, _connectionClosed);
+        for (var i = 0; i < messageCount; i++)
         {
-            sender.Add(Message(i)); // 400 messages of 20 kB: far more than sockets hold, while nobody reads.
+            sender.Add(CreateMessage(i)); // 400 messages of 20 kB: far more than sockets hold, while nobody reads.
             sender.Flush();
         }
 
-        Assert.Equal(Enumerable.Range(0, messages).Select(i => (ulong)i + 1), await ReadAsync(messages));
+        Assert.Equal(
+            Enumerable.Range(0, messageCount).Select(i => (ulong)i + 1),
+            await ReadMessageNumbersAsync(messageCount)
+        );
         await sender.CloseAsync();
-        Assert.Null(sender.Failure);
-        Assert.False(_ended.IsCancellationRequested);
+        Assert.Null(sender.SendError);
+        Assert.False(_connectionClosed.IsCancellationRequested);
     }
 
     [Fact]
-    public async Task A_connection_that_breaks_under_a_send_is_ended_and_takes_no_more()
+    public async Task Send_failure_closes_the_connection_and_drops_later_messages()
     {
-        var sender = new FrameSender(new NetworkStream(_near), _metrics, _ended);
+        var sender = new FrameSender(new NetworkStream(_senderSocket), _metrics, _connectionClosed);
         for (var i = 0; i < 400; i++)
         {
-            sender.Add(Message(i));
+            sender.Add(CreateMessage(i));
         }
 
         sender.Flush();
-        _far.LingerState = new LingerOption(true, 0);
-        _far.Dispose();
+        _receiverSocket.LingerState = new LingerOption(true, 0);
+        _receiverSocket.Dispose();
         await sender.CloseAsync().WaitAsync(TestContext.Current.CancellationToken);
 
-        Assert.NotNull(sender.Failure);
-        Assert.True(_ended.IsCancellationRequested);
-        sender.Add(Message(1));
+        Assert.NotNull(sender.SendError);
+        Assert.True(_connectionClosed.IsCancellationRequested);
+        sender.Add(CreateMessage(1));
         sender.Flush();
         Assert.True(sender.CloseAsync().IsCompletedSuccessfully);
     }
 
     [Fact]
-    public async Task A_send_that_waits_for_the_peer_ends_with_the_connection()
+    public async Task Closing_the_connection_cancels_a_blocked_send()
     {
-        var sender = new FrameSender(new NetworkStream(_near), _metrics, _ended);
+        var sender = new FrameSender(new NetworkStream(_senderSocket), _metrics, _connectionClosed);
         for (var i = 0; i < 400; i++)
         {
-            sender.Add(Message(i));
+            sender.Add(CreateMessage(i));
         }
 
         sender.Flush();
-        await _ended.CancelAsync();
+        await _connectionClosed.CancelAsync();
         await sender.CloseAsync().WaitAsync(TestContext.Current.CancellationToken);
 
-        Assert.IsAssignableFrom<OperationCanceledException>(sender.Failure);
+        Assert.IsAssignableFrom<OperationCanceledException>(sender.SendError);
     }
 
-    private static ForwardedCommands Message(int number) => new(Boot: 1, First: (ulong)number + 1, [new byte[20_000]]);
+    private static ForwardedCommands CreateMessage(int number) =>
+        new(Incarnation: 1, FirstNumber: (ulong)number + 1, [new byte[20_000]]);
 
-    private async Task<List<ulong>> ReadAsync(int messages)
+    private async Task<List<ulong>> ReadMessageNumbersAsync(int messageCount)
     {
         var numbers = new List<ulong>();
         var bytes = new ArrayBufferWriter<byte>();
-        while (numbers.Count < messages)
+        while (numbers.Count < messageCount)
         {
-            var read = await _far.ReceiveAsync(bytes.GetMemory(64 * 1024), TestContext.Current.CancellationToken);
+            var read = await _receiverSocket.ReceiveAsync(
+                bytes.GetMemory(64 * 1024),
+                TestContext.Current.CancellationToken
+            );
             Assert.NotEqual(0, read);
             bytes.Advance(read);
             var received = new ReadOnlySequence<byte>(bytes.WrittenMemory);
-            while (FrameCodec.TryRead(ref received, out var payload) == FrameRead.Frame)
+            while (FrameCodec.TryRead(ref received, out var payload) == FrameReadStatus.Complete)
             {
-                numbers.Add(Assert.IsType<ForwardedCommands>(MessageCodec.TryRead(payload)).First);
+                numbers.Add(Assert.IsType<ForwardedCommands>(MessageCodec.TryRead(payload)).FirstNumber);
             }
 
-            var rest = received.ToArray();
+            var remaining = received.ToArray();
             bytes.Clear();
-            bytes.Write(rest);
+            bytes.Write(remaining);
         }
 
         return numbers;

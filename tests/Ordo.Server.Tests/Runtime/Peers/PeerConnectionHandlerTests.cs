@@ -18,164 +18,179 @@ public sealed class PeerConnectionHandlerTests : IDisposable
     private static readonly MemberId Self = new(1);
     private static readonly MemberId Peer = new(2);
 
-    private readonly LoggedLines _lines = new();
+    private readonly RecordingLogger _logs = new();
     private readonly FakeTimeProvider _time = new();
-    private readonly FakeHost _host = new();
+    private readonly FakePeerHost _host = new();
     private readonly PeerConnectionHandler _handler;
 
     public PeerConnectionHandlerTests() =>
-        _handler = new PeerConnectionHandler(_host, new Logger<PeerConnectionHandler>(_lines), _time);
+        _handler = new PeerConnectionHandler(_host, new Logger<PeerConnectionHandler>(_logs), _time);
 
     [Fact]
-    public async Task The_end_of_a_peers_connection_is_told_to_the_member()
+    public async Task Closed_connection_is_reported_as_link_down()
     {
-        var connection = await GreetedAsync();
-        connection.Hers.Output.Complete();
-        await connection.Served.WaitAsync(Reports.Limit, TestContext.Current.CancellationToken);
-        Assert.Equal([Peer], _host.Down);
+        var connection = await ConnectAndHandshakeAsync();
+        connection.PeerPipe.Output.Complete();
+        await connection.HandlerTask.WaitAsync(
+            MemberInputRecorder.DefaultTimeout,
+            TestContext.Current.CancellationToken
+        );
+        Assert.Equal([Peer], _host.DisconnectedPeers);
     }
 
     [Fact]
-    public async Task A_newer_connection_of_a_peer_ends_the_older_one_and_the_link_is_not_down()
+    public async Task New_connection_replaces_the_old_one_without_link_down()
     {
-        var older = await GreetedAsync();
-        var newer = await GreetedAsync();
-        await older.Served.WaitAsync(Reports.Limit, TestContext.Current.CancellationToken);
-        Assert.Empty(_host.Down);
+        var older = await ConnectAndHandshakeAsync();
+        var newer = await ConnectAndHandshakeAsync();
+        await older.HandlerTask.WaitAsync(MemberInputRecorder.DefaultTimeout, TestContext.Current.CancellationToken);
+        Assert.Empty(_host.DisconnectedPeers);
 
-        newer.Hers.Output.Complete();
-        await newer.Served.WaitAsync(Reports.Limit, TestContext.Current.CancellationToken);
-        Assert.Equal([Peer], _host.Down);
+        newer.PeerPipe.Output.Complete();
+        await newer.HandlerTask.WaitAsync(MemberInputRecorder.DefaultTimeout, TestContext.Current.CancellationToken);
+        Assert.Equal([Peer], _host.DisconnectedPeers);
     }
 
     [Fact]
-    public async Task A_connection_that_brings_nothing_for_long_ends_and_one_that_brings_something_stays()
+    public async Task Idle_connection_times_out_and_active_connection_stays_open()
     {
-        var connection = await GreetedAsync();
-        for (var told = 0; told < 3; told++)
+        var connection = await ConnectAndHandshakeAsync();
+        for (var sent = 0; sent < 3; sent++)
         {
             _time.Advance(TimeSpan.FromSeconds(9));
-            await connection.SendAsync(writer => FrameCodec.Write(writer, Status));
+            await connection.SendAsync(writer => FrameCodec.Write(writer, SampleStatus));
             await _host
                 .Messages.Reader.ReadAsync(TestContext.Current.CancellationToken)
                 .AsTask()
-                .WaitAsync(Reports.Limit, TestContext.Current.CancellationToken);
+                .WaitAsync(MemberInputRecorder.DefaultTimeout, TestContext.Current.CancellationToken);
         }
 
-        Assert.False(connection.Served.IsCompleted);
-        var began = Stopwatch.GetTimestamp();
-        while (!connection.Served.IsCompleted)
+        Assert.False(connection.HandlerTask.IsCompleted);
+        var startedAt = Stopwatch.GetTimestamp();
+        while (!connection.HandlerTask.IsCompleted)
         {
-            Assert.True(Stopwatch.GetElapsedTime(began) < Reports.Limit, "The connection stays.");
+            Assert.True(
+                Stopwatch.GetElapsedTime(startedAt) < MemberInputRecorder.DefaultTimeout,
+                "The connection stays."
+            );
             _time.Advance(TimeSpan.FromSeconds(11)); // Again, if the wait for more had not begun yet.
             await Task.Yield();
         }
 
-        await connection.Served;
-        Assert.Equal([Peer], _host.Down);
+        await connection.HandlerTask;
+        Assert.Equal([Peer], _host.DisconnectedPeers);
     }
 
     [Fact]
-    public async Task Connections_that_end_before_they_greet_are_no_warning_and_wrong_bytes_are_one()
+    public async Task Early_disconnects_log_nothing_and_invalid_handshakes_warn_once_a_minute()
     {
-        for (var dialed = 0; dialed < 20; dialed++)
+        for (var attempt = 0; attempt < 20; attempt++)
         {
-            await ServeAsync([]);
-            await ServeAsync([9, 0, 0]);
+            await SendAndDisconnectAsync([]);
+            await SendAndDisconnectAsync([9, 0, 0]);
         }
 
-        Assert.Empty(_lines.From(LogLevel.Information));
-        for (var dialed = 0; dialed < 400; dialed++)
+        Assert.Empty(_logs.GetMessages(LogLevel.Information));
+        for (var attempt = 0; attempt < 400; attempt++)
         {
-            await ServeAsync("GET / HTTP/1.1\r\n\r\n"u8.ToArray());
+            await SendAndDisconnectAsync("GET / HTTP/1.1\r\n\r\n"u8.ToArray());
         }
 
         Assert.Contains(
             "no greeting of an Ordo member",
-            Assert.Single(_lines.From(LogLevel.Information)),
+            Assert.Single(_logs.GetMessages(LogLevel.Information)),
             StringComparison.Ordinal
         );
         _time.Advance(TimeSpan.FromSeconds(61));
-        await ServeAsync("GET / HTTP/1.1\r\n\r\n"u8.ToArray());
-        Assert.Equal(2, _lines.From(LogLevel.Warning).Count);
-        Assert.Empty(_host.Down);
+        await SendAndDisconnectAsync("GET / HTTP/1.1\r\n\r\n"u8.ToArray());
+        Assert.Equal(2, _logs.GetMessages(LogLevel.Warning).Count);
+        Assert.Empty(_host.DisconnectedPeers);
     }
 
-    public void Dispose() => _lines.Dispose();
+    public void Dispose() => _logs.Dispose();
 
-    private static MemberStatus Status => new(OrderRole.Follower, default, Age: default, default, default);
+    private static MemberStatus SampleStatus =>
+        new(ConsensusRole.Follower, default, ClusterTime: default, default, default);
 
-    private async Task ServeAsync(byte[] bytes)
+    private async Task SendAndDisconnectAsync(byte[] bytes)
     {
-        var connection = new Connection(_handler);
-        await connection.Hers.Output.WriteAsync(bytes, TestContext.Current.CancellationToken);
-        await connection.Hers.Output.CompleteAsync();
-        await connection.Served.WaitAsync(Reports.Limit, TestContext.Current.CancellationToken);
+        var connection = new InMemoryConnection(_handler);
+        await connection.PeerPipe.Output.WriteAsync(bytes, TestContext.Current.CancellationToken);
+        await connection.PeerPipe.Output.CompleteAsync();
+        await connection.HandlerTask.WaitAsync(
+            MemberInputRecorder.DefaultTimeout,
+            TestContext.Current.CancellationToken
+        );
     }
 
     /// <summary>A connection on which both sides have greeted.</summary>
-    private async Task<Connection> GreetedAsync()
+    private async Task<InMemoryConnection> ConnectAndHandshakeAsync()
     {
-        var connection = new Connection(_handler);
+        var connection = new InMemoryConnection(_handler);
         await connection.SendAsync(writer =>
-            HelloCodec.Write(writer, new Hello(Peer, Self, Guid.NewGuid(), Roster: null))
+            HandshakeCodec.Write(writer, new Handshake(Peer, Self, Guid.NewGuid(), Configuration: null))
         );
-        var answer = await PeerLink.ReadFirstAsync(connection.Hers.Input, TestContext.Current.CancellationToken);
-        Assert.Equal(Self, HelloCodec.Read(answer.Payload).Hello!.From);
-        await connection.SendAsync(writer => FrameCodec.Write(writer, Status));
+        var response = await PeerLink.ReadFirstFrameAsync(
+            connection.PeerPipe.Input,
+            TestContext.Current.CancellationToken
+        );
+        Assert.Equal(Self, HandshakeCodec.Read(response.Payload).Handshake!.From);
+        await connection.SendAsync(writer => FrameCodec.Write(writer, SampleStatus));
         await _host
             .Messages.Reader.ReadAsync(TestContext.Current.CancellationToken)
             .AsTask()
-            .WaitAsync(Reports.Limit, TestContext.Current.CancellationToken); // It is the newest by now.
+            .WaitAsync(MemberInputRecorder.DefaultTimeout, TestContext.Current.CancellationToken); // It is the newest by now.
         return connection;
     }
 
     /// <summary>A connection of the peer port, with her end of it.</summary>
-    private sealed class Connection
+    private sealed class InMemoryConnection
     {
-        public Connection(PeerConnectionHandler handler)
+        public InMemoryConnection(PeerConnectionHandler handler)
         {
-            var (there, back) = (new Pipe(), new Pipe());
-            Hers = new Ends(back.Reader, there.Writer);
-            var ends = new Ends(there.Reader, back.Writer);
-            Served = handler.OnConnectedAsync(new DefaultConnectionContext($"{Guid.NewGuid()}", ends, ends));
+            var (toHandler, toPeer) = (new Pipe(), new Pipe());
+            PeerPipe = new DuplexPipe(toPeer.Reader, toHandler.Writer);
+            var handlerPipe = new DuplexPipe(toHandler.Reader, toPeer.Writer);
+            HandlerTask = handler.OnConnectedAsync(
+                new DefaultConnectionContext($"{Guid.NewGuid()}", handlerPipe, handlerPipe)
+            );
         }
 
-        public Ends Hers { get; }
+        public DuplexPipe PeerPipe { get; }
 
-        public Task Served { get; }
+        public Task HandlerTask { get; }
 
         public async Task SendAsync(Action<ByteWriter> write)
         {
             var writer = new ByteWriter();
             write(writer);
-            await Hers.Output.WriteAsync(writer.ToArray(), TestContext.Current.CancellationToken);
+            await PeerPipe.Output.WriteAsync(writer.ToArray(), TestContext.Current.CancellationToken);
         }
     }
 
-    internal sealed record Ends(PipeReader Input, PipeWriter Output) : IDuplexPipe;
+    internal sealed record DuplexPipe(PipeReader Input, PipeWriter Output) : IDuplexPipe;
 
-    internal sealed class FakeHost : IPeerHost
+    internal sealed class FakePeerHost : IPeerHost
     {
-        public List<MemberId> Down { get; } = [];
+        public List<MemberId> DisconnectedPeers { get; } = [];
 
-        public Channel<Hello> Greetings { get; } = Channel.CreateUnbounded<Hello>();
+        public Channel<Handshake> Handshakes { get; } = Channel.CreateUnbounded<Handshake>();
 
         public Channel<PeerMessage> Messages { get; } = Channel.CreateUnbounded<PeerMessage>();
 
         public MemberMetrics Metrics { get; } = new();
 
-        public bool IsFormed => true;
+        public bool IsBootstrapped => true;
 
         public MemberCertificates? Certificates => null;
 
         public bool RequiresTls => false;
 
-        public Hello HelloTo(MemberId peer) => new(Self, peer, Guid.NewGuid(), Roster: null);
+        public Handshake BeginHandshake(MemberId peer) => new(Self, peer, Guid.NewGuid(), Configuration: null);
 
-        public string? Take(Hello hello)
+        public string? HandleHandshake(Handshake handshake)
         {
-            Greetings.Writer.TryWrite(hello);
+            Handshakes.Writer.TryWrite(handshake);
             return null;
         }
 
@@ -183,12 +198,12 @@ public sealed class PeerConnectionHandlerTests : IDisposable
         public TaskCompletionSource<bool> FirstDialFailure { get; } =
             new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-        public void DialFailed(MemberId peer, bool isReachable) => FirstDialFailure.TrySetResult(isReachable);
+        public void OnDialFailed(MemberId peer, bool isReachable) => FirstDialFailure.TrySetResult(isReachable);
 
-        public void LinkUp(MemberId peer) { }
+        public void OnLinkUp(MemberId peer) { }
 
-        public void LinkDown(MemberId peer) => Down.Add(peer);
+        public void OnLinkDown(MemberId peer) => DisconnectedPeers.Add(peer);
 
-        public ValueTask TakeAsync(MemberId from, PeerMessage message) => Messages.Writer.WriteAsync(message);
+        public ValueTask HandleMessageAsync(MemberId from, PeerMessage message) => Messages.Writer.WriteAsync(message);
     }
 }

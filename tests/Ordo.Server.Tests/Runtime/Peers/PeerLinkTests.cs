@@ -11,13 +11,13 @@ public sealed class PeerLinkTests : IDisposable
 {
     private static readonly MemberId Peer = new(2);
 
-    private readonly PeerConnectionHandlerTests.FakeHost _host = new();
+    private readonly PeerConnectionHandlerTests.FakePeerHost _host = new();
     private readonly Socket _listener = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
 
     [Theory]
     [InlineData("0.0.0.0")]
     [InlineData("::")]
-    public async Task An_impossible_address_does_not_end_the_attempts_to_connect(string host)
+    public async Task Invalid_address_does_not_stop_connection_attempts(string host)
     {
         _listener.Bind(new IPEndPoint(IPAddress.Loopback, 0));
         _listener.Listen();
@@ -27,7 +27,10 @@ public sealed class PeerLinkTests : IDisposable
         await using var link = new PeerLink(Peer, addresses, _host, NullLogger.Instance, TimeProvider.System);
 
         var cancellation = TestContext.Current.CancellationToken;
-        using var accepted = await _listener.AcceptAsync(cancellation).AsTask().WaitAsync(Until.Limit, cancellation);
+        using var accepted = await _listener
+            .AcceptAsync(cancellation)
+            .AsTask()
+            .WaitAsync(Eventually.DefaultTimeout, cancellation);
     }
 
     [Theory]
@@ -44,15 +47,15 @@ public sealed class PeerLinkTests : IDisposable
             _listener.Listen();
         }
 
-        var asking = PeerLink.AskAsync(address, _host.HelloTo(MemberId.None), certificates: null);
+        var probe = PeerLink.ProbeAsync(address, _host.BeginHandshake(MemberId.None), certificates: null);
         await using var link = new PeerLink(Peer, [address], _host, NullLogger.Instance, TimeProvider.System);
-        while (behavior == "closes" && !(asking.IsCompleted && _host.FirstDialFailure.Task.IsCompleted))
+        while (behavior == "closes" && !(probe.IsCompleted && _host.FirstDialFailure.Task.IsCompleted))
         {
             (await _listener.AcceptAsync(cancellation)).Dispose();
         }
 
-        Assert.Equal(isReachable, await _host.FirstDialFailure.Task.WaitAsync(Until.Limit, cancellation));
-        Assert.Equal(isReachable, (await asking).IsReachable);
+        Assert.Equal(isReachable, await _host.FirstDialFailure.Task.WaitAsync(Eventually.DefaultTimeout, cancellation));
+        Assert.Equal(isReachable, (await probe).IsReachable);
     }
 
     public void Dispose() => _listener.Dispose();

@@ -14,91 +14,106 @@ public sealed class PeerTlsTests
     private const string Host = "ordo2";
 
     private static readonly DateTimeOffset Now = DateTimeOffset.UtcNow;
-    private static readonly X509Certificate2 Ours = Authority("CN=ours");
+    private static readonly X509Certificate2 ClusterCa = CreateCa("CN=ours");
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Members_of_one_authority_believe_each_other()
+    public async Task Members_with_the_same_CA_trust_each_other()
     {
-        var (theirs, asked) = await DialAsync(Of(Ours, Host, Now.AddDays(1)), Of(Ours, "ordo1", Now.AddDays(1)));
-        Assert.Equal((null, true), (theirs, asked));
+        var (error, isAccepted) = await DialAsync(
+            IssueCertificates(ClusterCa, Host, Now.AddDays(1)),
+            IssueCertificates(ClusterCa, "ordo1", Now.AddDays(1))
+        );
+        Assert.Equal((null, true), (error, isAccepted));
     }
 
     [Fact]
-    public async Task A_certificate_that_is_of_no_use_is_told_in_one_sentence()
+    public async Task Invalid_server_certificate_is_reported_with_the_reason()
     {
-        var ours = Of(Ours, "ordo1", Now.AddDays(1));
+        var dialer = IssueCertificates(ClusterCa, "ordo1", Now.AddDays(1));
         Assert.Equal(
             "its certificate is for another name than ordo2.",
-            (await DialAsync(Of(Ours, "ordo3", Now.AddDays(1)), ours)).Problem
+            (await DialAsync(IssueCertificates(ClusterCa, "ordo3", Now.AddDays(1)), dialer)).Error
         );
         Assert.Equal(
             "its certificate has expired, or is not valid yet.",
-            (await DialAsync(Of(Ours, Host, Now.AddDays(-1)), ours)).Problem
+            (await DialAsync(IssueCertificates(ClusterCa, Host, Now.AddDays(-1)), dialer)).Error
         );
         Assert.Equal(
             "its certificate is not of this cluster's authority (tls:authority).",
-            (await DialAsync(Of(Authority("CN=theirs"), Host, Now.AddDays(1)), ours)).Problem
+            (await DialAsync(IssueCertificates(CreateCa("CN=theirs"), Host, Now.AddDays(1)), dialer)).Error
         );
     }
 
     [Fact]
-    public async Task Nobody_else_is_let_in()
+    public async Task Rejects_untrusted_expired_and_user_certificates()
     {
         Assert.False(
             (
                 await DialAsync(
-                    Of(Ours, Host, Now.AddDays(1)),
-                    Of(Authority("CN=theirs"), "ordo1", Now.AddDays(1)),
-                    believes: Ours
+                    IssueCertificates(ClusterCa, Host, Now.AddDays(1)),
+                    IssueCertificates(CreateCa("CN=theirs"), "ordo1", Now.AddDays(1)),
+                    trustedCa: ClusterCa
                 )
-            ).IsIn
+            ).IsAccepted
         );
-        Assert.False((await DialAsync(Of(Ours, Host, Now.AddDays(1)), Of(Ours, "ordo1", Now.AddDays(-1)))).IsIn);
         Assert.False(
-            (await DialAsync(Of(Ours, Host, Now.AddDays(1)), Of(Ours, "shop", Now.AddDays(1), isUser: true))).IsIn
+            (
+                await DialAsync(
+                    IssueCertificates(ClusterCa, Host, Now.AddDays(1)),
+                    IssueCertificates(ClusterCa, "ordo1", Now.AddDays(-1))
+                )
+            ).IsAccepted
+        );
+        Assert.False(
+            (
+                await DialAsync(
+                    IssueCertificates(ClusterCa, Host, Now.AddDays(1)),
+                    IssueCertificates(ClusterCa, "shop", Now.AddDays(1), isUser: true)
+                )
+            ).IsAccepted
         );
     }
 
     /// <summary>One member dials another. Gives why it does not go on, and whether the other one lets it in.</summary>
-    private static async Task<(string? Problem, bool IsIn)> DialAsync(
-        MemberCertificates accepter,
+    private static async Task<(string? Error, bool IsAccepted)> DialAsync(
+        MemberCertificates acceptor,
         MemberCertificates dialer,
-        X509Certificate2? believes = null
+        X509Certificate2? trustedCa = null
     )
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
-        var accepting = AcceptAsync(listener, accepter);
+        var accepting = AcceptAsync(listener, acceptor);
         using var client = new TcpClient();
         await client.ConnectAsync((IPEndPoint)listener.LocalEndpoint, Token);
-        string? problem = null;
+        string? error = null;
         try
         {
-            await using var secure = await PeerTls.DialAsync(
+            await using var tlsStream = await PeerTls.AuthenticateAsClientAsync(
                 client.GetStream(),
                 Host,
-                believes is null ? dialer : dialer with { Authority = [believes] },
+                trustedCa is null ? dialer : dialer with { CaCertificates = [trustedCa] },
                 Token
             );
             return (null, await accepting);
         }
         catch (IOException failure)
         {
-            problem = failure.Message;
+            error = failure.Message;
         }
 
-        return (problem, await accepting);
+        return (error, await accepting);
     }
 
     private static async Task<bool> AcceptAsync(TcpListener listener, MemberCertificates certificates)
     {
         using var client = await listener.AcceptTcpClientAsync(Token);
-        await using var secure = new SslStream(client.GetStream());
+        await using var tlsStream = new SslStream(client.GetStream());
         try
         {
-            await secure.AuthenticateAsServerAsync(certificates.ForServer(fromMember: true), Token);
+            await tlsStream.AuthenticateAsServerAsync(certificates.CreateServerOptions(requireMember: true), Token);
             return true;
         }
         catch (Exception failure) when (failure is AuthenticationException or IOException)
@@ -107,7 +122,7 @@ public sealed class PeerTlsTests
         }
     }
 
-    private static X509Certificate2 Authority(string name)
+    private static X509Certificate2 CreateCa(string name)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = new CertificateRequest(name, key, HashAlgorithmName.SHA256);
@@ -122,10 +137,10 @@ public sealed class PeerTlsTests
         return request.CreateSelfSigned(Now.AddDays(-10), Now.AddDays(10));
     }
 
-    private static MemberCertificates Of(
-        X509Certificate2 authority,
+    private static MemberCertificates IssueCertificates(
+        X509Certificate2 ca,
         string host,
-        DateTimeOffset until,
+        DateTimeOffset notAfter,
         bool isUser = false
     )
     {
@@ -141,8 +156,8 @@ public sealed class PeerTlsTests
             )
         );
         var certificate = request
-            .Create(authority, Now.AddDays(-5), until, RandomNumberGenerator.GetBytes(8))
+            .Create(ca, Now.AddDays(-5), notAfter, RandomNumberGenerator.GetBytes(8))
             .CopyWithPrivateKey(key);
-        return new MemberCertificates(SslStreamCertificateContext.Create(certificate, [], offline: true), [authority]);
+        return new MemberCertificates(SslStreamCertificateContext.Create(certificate, [], offline: true), [ca]);
     }
 }

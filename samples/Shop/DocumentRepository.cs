@@ -1,0 +1,98 @@
+using System.Globalization;
+using Microsoft.Data.Sqlite;
+
+namespace Shop;
+
+/// <summary>The documents in the database, within a transaction when something is written.</summary>
+internal sealed class DocumentRepository(SqliteConnection connection, SqliteTransaction? transaction)
+{
+    private const string SelectDocumentsSql =
+        "SELECT number, date, order_id, customer, cents, takes_back FROM documents";
+
+    /// <summary>The invoice of an order, or the credit note that takes it back.</summary>
+    public Document? Find(string orderId, bool isCreditNote) =>
+        Query(
+                $"{SelectDocumentsSql} WHERE order_id = $order AND (takes_back IS NOT NULL) = $credit",
+                ("$order", orderId),
+                ("$credit", isCreditNote)
+            )
+            .SingleOrDefault();
+
+    /// <summary>
+    /// Keys are forgotten after a while; who gave an order up should not be surprised by its invoice then.
+    /// </summary>
+    public void MarkAbandoned(string orderId)
+    {
+        using var command = CreateCommand("INSERT OR IGNORE INTO given_up VALUES ($order)", ("$order", orderId));
+        command.ExecuteNonQuery();
+    }
+
+    public bool IsAbandoned(string orderId)
+    {
+        using var command = CreateCommand(
+            "SELECT EXISTS (SELECT 1 FROM given_up WHERE order_id = $order)",
+            ("$order", orderId)
+        );
+        return (long)command.ExecuteScalar()! == 1;
+    }
+
+    public IReadOnlyList<Document> GetAll() => Query($"{SelectDocumentsSql} ORDER BY rowid");
+
+    public Document Add(
+        (string Number, DateOnly Date) issued,
+        string orderId,
+        string customer,
+        long cents,
+        string? creditedInvoice
+    )
+    {
+        using var command = CreateCommand(
+            "INSERT INTO documents VALUES ($number, $date, $order, $customer, $cents, $takesBack)",
+            ("$number", issued.Number),
+            ("$date", issued.Date.ToString("O", CultureInfo.InvariantCulture)),
+            ("$order", orderId),
+            ("$customer", customer),
+            ("$cents", cents),
+            ("$takesBack", (object?)creditedInvoice ?? DBNull.Value)
+        );
+        command.ExecuteNonQuery();
+        return new Document(issued.Number, issued.Date, orderId, customer, cents, creditedInvoice);
+    }
+
+    private List<Document> Query(string sql, params (string Name, object Value)[] parameters)
+    {
+        using var command = CreateCommand(sql, parameters);
+        using var reader = command.ExecuteReader();
+        var documents = new List<Document>();
+        while (reader.Read())
+        {
+            documents.Add(
+                new Document(
+                    reader.GetString(0),
+                    DateOnly.ParseExact(reader.GetString(1), "O", CultureInfo.InvariantCulture),
+                    reader.GetString(2),
+                    reader.GetString(3),
+                    reader.GetInt64(4),
+                    reader.IsDBNull(5) ? null : reader.GetString(5)
+                )
+            );
+        }
+
+        return documents;
+    }
+
+    private SqliteCommand CreateCommand(string sql, params (string Name, object Value)[] parameters)
+    {
+        var command = connection.CreateCommand();
+        command.Transaction = transaction;
+#pragma warning disable CA2100 // Every text is a constant of this file; what comes from outside is a parameter.
+        command.CommandText = sql;
+#pragma warning restore CA2100
+        foreach (var (name, value) in parameters)
+        {
+            command.Parameters.AddWithValue(name, value);
+        }
+
+        return command;
+    }
+}

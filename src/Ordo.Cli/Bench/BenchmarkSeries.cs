@@ -1,0 +1,108 @@
+using Ordo.CommandLine;
+
+namespace Ordo.Cli.Bench;
+
+/// <summary>What a benchmark under load was asked for.</summary>
+/// <param name="Rounds">How often each is run; the fastest counts.</param>
+/// <param name="DataDirectory">Where the data of its own cluster goes; null for the place of temporary data.</param>
+internal sealed record BenchOptions(
+    IReadOnlyList<int> CallerCounts,
+    TimeSpan Duration,
+    TimeSpan WarmUp,
+    int Rounds,
+    string? DataDirectory
+)
+{
+    /// <summary>
+    /// The runs of one round. One caller is measured at the leader and at a follower, where there is one.
+    /// </summary>
+    public IEnumerable<LoadPlan> CreatePlans(int memberCount)
+    {
+        foreach (var callers in CallerCounts)
+        {
+            string[] targets =
+                callers > 1 ? [LoadPlan.AllMembersTarget]
+                : memberCount > 1 ? [LoadPlan.LeaderTarget, LoadPlan.FollowerTarget]
+                : [LoadPlan.LeaderTarget];
+            foreach (var target in targets)
+            {
+                yield return new LoadPlan(callers, target, WarmUp, Duration);
+            }
+        }
+    }
+}
+
+/// <summary>The runs of one load: of each plan the fastest counts, and the ids of every run are checked.</summary>
+internal sealed class BenchmarkSeries(string name, IWorkload load, int idsPerRequest)
+{
+    private readonly List<List<LoadResult>> _rounds = [];
+    private readonly List<string> _violations = [];
+
+    public string Name => name;
+
+    /// <summary>How many ids a request asks for.</summary>
+    public int IdsPerRequest => idsPerRequest;
+
+    /// <summary>All rounds of each plan.</summary>
+    public IReadOnlyList<IReadOnlyList<LoadResult>> Rounds => _rounds;
+
+    public IReadOnlyList<LoadResult> BestResults =>
+        [.. _rounds.Select(rounds => rounds.MaxBy(run => run.RequestsPerSecond)!)];
+
+    /// <summary>How many ids were checked, those of warm-ups included.</summary>
+    public long CheckedIdCount { get; private set; }
+
+    /// <summary>What is wrong with the ids, a sentence for each run.</summary>
+    public IReadOnlyList<string> Violations => _violations;
+
+    /// <summary>Makes all runs; each run of one load is followed by the same run of the next.</summary>
+    public static async Task MeasureAsync(
+        BenchOptions options,
+        IReadOnlyList<BenchmarkSeries> allSeries,
+        ProgressLine progress,
+        CancellationToken stop
+    )
+    {
+        var recorder = SampleRecorder.ForDuration(options.WarmUp + options.Duration, options.CallerCounts.Max());
+        foreach (var plan in options.CreatePlans(allSeries[0].MemberCount))
+        {
+            for (var round = 1; round <= options.Rounds; round++)
+            {
+                foreach (var series in allSeries)
+                {
+                    var roundSuffix = options.Rounds > 1 ? $", round {round} of {options.Rounds}" : "";
+                    progress.Show($"{series.Name}: {plan.Callers} callers, {plan.Target}{roundSuffix}");
+                    await series.RunAsync(plan, round, recorder, stop);
+                }
+            }
+        }
+    }
+
+    /// <summary>Ends the verb as failed when an id was lost or doubled.</summary>
+    public void ThrowIfViolations()
+    {
+        if (_violations.Count > 0)
+        {
+            throw new CommandException($"An id was lost or doubled: {string.Join("; ", _violations)}.");
+        }
+    }
+
+    private int MemberCount => load.MemberCount;
+
+    private async Task RunAsync(LoadPlan plan, int round, SampleRecorder recorder, CancellationToken stop)
+    {
+        var result = await LoadRun.RunAsync(load, plan, idsPerRequest, recorder, TimeProvider.System, stop);
+        CheckedIdCount += (long)result.TotalRequests * idsPerRequest;
+        if (result.Violation is { } violation)
+        {
+            _violations.Add($"{plan.Callers} callers, {plan.Target}, round {round}: {violation}");
+        }
+
+        if (round == 1)
+        {
+            _rounds.Add([]);
+        }
+
+        _rounds[^1].Add(result);
+    }
+}

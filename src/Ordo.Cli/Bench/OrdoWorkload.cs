@@ -1,0 +1,186 @@
+using System.Globalization;
+using System.Text;
+using Ordo.Cli.Api;
+using Ordo.Cli.Local;
+using Ordo.Client;
+using Ordo.CommandLine;
+
+namespace Ordo.Cli.Bench;
+
+/// <summary>A member as it counts and spends.</summary>
+/// <param name="ProcessId">Its process; null when it is not ours.</param>
+internal sealed record BenchMember(ApiServer Server, int? ProcessId)
+{
+    public static IReadOnlyList<BenchMember> FromCluster(TemporaryCluster cluster) =>
+        [
+            .. cluster.Members.Select(member => new BenchMember(
+                new ApiServer(member.Address, member.ApiPort),
+                cluster.GetProcessId(member)
+            )),
+        ];
+}
+
+/// <summary>
+/// An Ordo cluster under load: each member has a client that knows only its address, and so stays there.
+/// </summary>
+internal sealed class OrdoWorkload(IReadOnlyList<BenchMember> members, int idsPerRequest) : IWorkload, IAsyncDisposable
+{
+    private const string DiskInfoMetricPrefix = "ordo_disk_info{fstype=\"";
+
+    private static readonly TimeSpan MetricsTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan LeaderTimeout = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan CleanupTimeout = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
+
+    // As long as names that people give: it travels with each request. In somebody's cluster it has to be one that is
+    // not there.
+    private readonly string _sequencePrefix = $"bench-{Random.Shared.Next(0x1000000):x6}";
+
+    private readonly OrdoClient[] _clients =
+    [
+        .. members.Select(member => new OrdoClient(Credentials.CreateClientOptions([member.Server.Url]))),
+    ];
+
+    private ISequence[] _sequences = [];
+    private int[] _memberIds = [];
+    private int _runCount;
+
+    public int MemberCount => members.Count;
+
+    /// <summary>The numbers of the members, in the order of the list.</summary>
+    public IReadOnlyList<int> MemberIds => _memberIds;
+
+    public async Task<int> FindLeaderAsync(CancellationToken stop)
+    {
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        timeout.CancelAfter(LeaderTimeout);
+        try
+        {
+            while (true)
+            {
+                var infos = await Task.WhenAll(_clients.Select(client => client.DescribeClusterAsync(timeout.Token)));
+                _memberIds = [.. infos.Select(info => info.RespondingMemberId)];
+                if (_memberIds.Distinct().Count() < _memberIds.Length)
+                {
+                    throw new CommandException(
+                        "A member does not answer, or was named twice: each client must have a member of its own."
+                    );
+                }
+
+                // A cluster that was just formed, or is electing, has none for a moment.
+                if (FindLatestLeader(infos) is { } leader)
+                {
+                    // When it is not among the members listed, the first of them stands in for it.
+                    return Math.Max(0, Array.IndexOf(_memberIds, leader));
+                }
+
+                await Task.Delay(PollInterval, timeout.Token);
+            }
+        }
+        catch (OperationCanceledException) when (!stop.IsCancellationRequested)
+        {
+            throw new CommandException($"The cluster has no leader after {LeaderTimeout.TotalSeconds:0} s.");
+        }
+    }
+
+    /// <summary>
+    /// The member that leads in the newest term of these views: who has not heard of it may name an earlier leader.
+    /// </summary>
+    public static int? FindLatestLeader(IEnumerable<ClusterInfo> infos) => infos.MaxBy(info => info.Term)?.LeaderId;
+
+    public void BeginRun()
+    {
+        _runCount++;
+        _sequences = [.. _clients.Select(client => client.GetSequence($"{_sequencePrefix}-{_runCount}"))];
+    }
+
+    public ValueTask<long> SendRequestAsync(int member) =>
+        idsPerRequest == 1
+            ? _sequences[member].NextAsync()
+            : GetFirstIdAsync(_sequences[member].NextAsync(idsPerRequest), idsPerRequest);
+
+    public MemberResourceUsage GetResourceUsage()
+    {
+        double? flushes = 0;
+        double? bytes = 0;
+        TimeSpan? cpu = TimeSpan.Zero;
+        foreach (var member in members)
+        {
+            var metrics = FetchMetrics(member);
+            flushes += FindMetric("ordo_flushes_total");
+            bytes += FindMetric("dotnet_gc_allocated_bytes_total");
+            cpu +=
+                member.ProcessId is { } id ? MemberResourceUsage.GetCpuTime([id])
+                : FindMetric("process_cpu_seconds_total") is { } seconds ? TimeSpan.FromSeconds(seconds)
+                : null;
+
+            double? FindMetric(string name) => metrics.TryGetValue(name, out var value) ? value : null;
+        }
+
+        return new MemberResourceUsage(flushes, cpu, bytes);
+    }
+
+    /// <summary>The type of the file system that a member says its data is on; null when it does not say.</summary>
+    public static string? FindFileSystemType(IReadOnlyDictionary<string, double> metrics) =>
+        metrics
+            .Keys.FirstOrDefault(name => name.StartsWith(DiskInfoMetricPrefix, StringComparison.Ordinal))
+            ?[DiskInfoMetricPrefix.Length..].Split('"')[0];
+
+    /// <summary>What a member counts: name (with labels) → value.</summary>
+    public static Dictionary<string, double> FetchMetrics(BenchMember member)
+    {
+        var outcome = HttpExchange.Send(member.Server, new ApiRequest("GET", "/metrics"), MetricsTimeout);
+        if (outcome.Response is not { IsSuccess: true } response)
+        {
+            throw new CommandException($"{member.Server} gives no figures at /metrics: {outcome.Error}.");
+        }
+
+        var metrics = new Dictionary<string, double>();
+        foreach (var line in Encoding.UTF8.GetString(response.Body.Span).Split('\n'))
+        {
+            if (
+                line is not ['#', ..]
+                && line.LastIndexOf(' ') is > 0 and var separator
+                && double.TryParse(line.AsSpan(separator + 1), CultureInfo.InvariantCulture, out var value)
+            )
+            {
+                metrics[line[..separator]] = value;
+            }
+        }
+
+        return metrics;
+    }
+
+    /// <summary>Removes the sequences of all runs; when it cannot, one line says what is left.</summary>
+    public async Task RemoveSequencesAsync()
+    {
+        using var timeout = new CancellationTokenSource(CleanupTimeout);
+        for (var run = 1; run <= _runCount; run++)
+        {
+            var name = $"{_sequencePrefix}-{run}";
+            try
+            {
+                await _clients[0].GetSequence(name).RemoveAsync(timeout.Token);
+            }
+            catch (Exception failure) when (failure is OrdoException or OperationCanceledException)
+            {
+                StandardError.WriteLine(
+                    $"{(run < _runCount ? $"The sequences {name} to {_sequencePrefix}-{_runCount}" : $"The sequence {name}")} may be left in the cluster ('ordo seq rm' removes them): {failure.Message}"
+                );
+                return;
+            }
+        }
+    }
+
+    public async ValueTask DisposeAsync() =>
+        await Task.WhenAll(_clients.Select(client => client.DisposeAsync().AsTask()));
+
+    /// <summary>The first id of a block, which must be what was asked for.</summary>
+    public static long GetFirstId(in IdRange ids, int count) =>
+        ids is { Step: 1 } && ids.Count == count
+            ? ids.First
+            : throw new CommandException($"{count} ids one after the other were asked for, and {ids} came.");
+
+    private static async ValueTask<long> GetFirstIdAsync(ValueTask<IdRange> request, int count) =>
+        GetFirstId(await request, count);
+}

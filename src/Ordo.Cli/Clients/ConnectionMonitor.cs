@@ -1,0 +1,48 @@
+using System.Diagnostics.Metrics;
+using Ordo.Client;
+
+namespace Ordo.Cli.Clients;
+
+/// <summary>
+/// Which member the clients of this process talk to, as the library's meter tells with each connection it makes.
+/// </summary>
+internal sealed class ConnectionMonitor : IDisposable
+{
+    private readonly MeterListener _listener = new();
+    private volatile string? _currentMember;
+    private int _connectionCount;
+
+    /// <summary>Begins to listen: clients that are to be seen are made afterwards.</summary>
+    public ConnectionMonitor()
+    {
+        _listener.InstrumentPublished = static (instrument, listener) =>
+        {
+            if (instrument.Meter.Name == OrdoClientTelemetry.Name && instrument.Name == "ordo.client.connections")
+            {
+                listener.EnableMeasurementEvents(instrument);
+            }
+        };
+        _listener.SetMeasurementEventCallback<long>((_, _, tags, _) => OnConnected(tags));
+        _listener.Start();
+    }
+
+    /// <summary>The member of the newest connection, as host and port; null before the first.</summary>
+    public string? CurrentMember => _currentMember;
+
+    /// <summary>How often a connection was made after the first one.</summary>
+    public int ReconnectCount => Math.Max(0, Volatile.Read(ref _connectionCount) - 1);
+
+    public void Dispose() => _listener.Dispose();
+
+    private void OnConnected(ReadOnlySpan<KeyValuePair<string, object?>> tags)
+    {
+        Interlocked.Increment(ref _connectionCount);
+        foreach (var (name, value) in tags)
+        {
+            if (name == "member" && Uri.TryCreate(value as string, UriKind.Absolute, out var address))
+            {
+                _currentMember = address.Authority;
+            }
+        }
+    }
+}

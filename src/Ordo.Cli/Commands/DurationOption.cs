@@ -1,0 +1,73 @@
+using System.CommandLine;
+using System.CommandLine.Parsing;
+using System.Globalization;
+using Ordo.StateMachine;
+
+namespace Ordo.Cli.Commands;
+
+/// <summary>How long something is kept, as people write and read it.</summary>
+internal static class DurationOption
+{
+    private static readonly (char Suffix, string Name, long Ms)[] Units =
+    [
+        ('d', "day", 86_400_000),
+        ('h', "hour", 3_600_000),
+        ('m', "minute", 60_000),
+        ('s', "second", 1000),
+    ];
+
+    private const long MaxAgeMs = 36_500 * 86_400_000L; // A hundred years.
+
+    /// <summary><c>--key-retention</c>, in milliseconds; null when it is not given.</summary>
+    public static Option<long?> ForKeyRetention(string description) =>
+        Create("--key-retention", description, "1 second to 30 days", ms =>
+            IdempotencyKeyRules.ValidateRetention(ms) is null
+        );
+
+    /// <summary><c>--max-age</c> of messages, in milliseconds; null when it is not given.</summary>
+    public static Option<long?> ForMaxAge(string description) =>
+        Create("--max-age", description, "1 second to 36500 days, or 0 for ever", ms => ms <= MaxAgeMs);
+
+    /// <summary><c>--every</c>, in milliseconds; null when it is not given.</summary>
+    public static Option<long?> ForInterval(string description) =>
+        Create("--every", description, "1 second to 30 days", ms => ms is >= 1000 and <= 30 * 86_400_000L);
+
+    private static Option<long?> Create(
+        string name,
+        string description,
+        string allowedRange,
+        Func<long, bool> isAllowed
+    ) =>
+        new(name)
+        {
+            Description = $"{description} [such as 7d, 12h, 30m, or seconds; {allowedRange}]",
+            HelpName = "TIME",
+            CustomParser = result => Parse(result, name, allowedRange, isAllowed),
+        };
+
+    /// <summary>Such as <c>7 days</c> or <c>36 hours</c>: in the largest unit that needs no fraction.</summary>
+    public static string Format(long milliseconds)
+    {
+        var (_, unitName, ms) = Array.Find(Units, unit => milliseconds % unit.Ms == 0) is { Ms: > 0 } unit
+            ? unit
+            : (' ', "millisecond", 1);
+        return milliseconds == ms ? $"1 {unitName}" : $"{milliseconds / ms} {unitName}s";
+    }
+
+    private static long? Parse(ArgumentResult result, string name, string allowedRange, Func<long, bool> isAllowed)
+    {
+        var text = result.Tokens[0].Value;
+        var unit = Array.Find(Units, unit => text.EndsWith(unit.Suffix));
+        var (number, ms) = unit.Ms > 0 ? (text[..^1], unit.Ms) : (text, 1000);
+        if (
+            int.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out var count)
+            && isAllowed(count * ms)
+        )
+        {
+            return count * ms;
+        }
+
+        result.AddError($"{name} must be {allowedRange}, such as 7d, 12h, 30m or 90 (seconds), not '{text}'");
+        return null;
+    }
+}

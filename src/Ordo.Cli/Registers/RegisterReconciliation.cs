@@ -1,0 +1,132 @@
+using System.Text.Json;
+using Ordo.Cli.Api;
+using Ordo.CommandLine;
+using Ordo.StateMachine;
+
+namespace Ordo.Cli.Registers;
+
+/// <summary>One number that a register and a user's own table do not have alike.</summary>
+internal sealed record RegisterDiscrepancy(string Number, string Date, string Key, string What);
+
+/// <summary>
+/// Compares a register with the numbers of documents that its user has: each on one side only is found.
+/// </summary>
+internal sealed class RegisterReconciliation
+{
+    private static readonly string[] Separators = [",", ";", "\t"];
+
+    private readonly Dictionary<string, int> _issued = new(StringComparer.Ordinal);
+    private readonly List<RegisterDiscrepancy> _differences = [];
+
+    public IReadOnlyList<RegisterDiscrepancy> Differences => _differences;
+
+    public int NumberCount { get; private set; }
+
+    public int VoidCount { get; private set; }
+
+    public int ArchivedCount { get; private set; }
+
+    /// <summary>How many were issued before there was this register.</summary>
+    public int OlderThanRegisterCount { get; private set; }
+
+    /// <summary>Reads the first column of the user's table; a head line has no digit.</summary>
+    /// <remarks>The table may be derived from an export of the register, so its escaping is undone.</remarks>
+    /// <exception cref="CommandException">It cannot be read.</exception>
+    public void LoadIssuedNumbers(string file)
+    {
+        try
+        {
+            using var text = file == "-" ? StandardInput.Reader : new StreamReader(file);
+            foreach (
+                var number in RegisterCsvFile
+                    .ReadRows(text, Separators)
+                    .Select(fields => CsvFormulaEscaper.Unescape(fields[0]))
+                    .Where(number => number.Any(char.IsAsciiDigit))
+            )
+            {
+                _issued[number] = _issued.GetValueOrDefault(number) + 1;
+            }
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or InvalidDataException)
+        {
+            throw new CommandException($"'{file}' cannot be read: {failure.Message}");
+        }
+    }
+
+    public void Compare(RegisterCsvRow line)
+    {
+        NumberCount++;
+        VoidCount += line.IsVoid ? 1 : 0;
+        var occurrences = _issued.Remove(line.Number, out var count) ? count : 0;
+        var description = (line.IsVoid, occurrences) switch
+        {
+            (true, 0) or (false, 1) => null,
+            (true, _) => $"void ({line.VoidReason}), and yet issued",
+            (false, 0) => line.Date.Length == 0 ? "not issued; given between a backup and its restore" : "not issued",
+            _ => $"issued {occurrences} times",
+        };
+        if (description is not null)
+        {
+            _differences.Add(new RegisterDiscrepancy(line.Number, line.Date, line.IdempotencyKey, description));
+        }
+    }
+
+    /// <summary>
+    /// What is left was issued, and is not in the register: because it is archived, older than that, or was never
+    /// given.
+    /// </summary>
+    /// <param name="periodFilter">The only period that was compared; null for all.</param>
+    public void Finish(JsonElement sequence, string? periodFilter)
+    {
+        var rule = PeriodRule.Parse(
+            sequence.GetDisplayText("period") is not "-" and var kind ? kind : null,
+            sequence.GetDisplayText("yearBegins")
+        );
+        var formats = sequence
+            .GetArrayItems("formats")
+            .Select(item => NumberFormat.Parse(item.GetDisplayText("format"), rule))
+            .ToList();
+        var periods = sequence
+            .GetArrayItems("periods")
+            .ToDictionary(
+                period => period.GetDisplayText("period"),
+                period =>
+                    (Start: period.GetRequiredInt64("start"), FirstRetainedId: period.GetRequiredInt64("keptFrom"))
+            );
+        foreach (var number in _issued.Keys.Order(StringComparer.Ordinal))
+        {
+            var (period, id) = formats
+                .Select(format =>
+                    format.TryParseNumber(number, out var date, out var id)
+                        ? (rule.GetPeriodName(rule.GetPeriodStart(date)), id)
+                        : default
+                )
+                .FirstOrDefault(result => result != default);
+            if (periodFilter is not null && period is not null && period != periodFilter)
+            {
+                continue;
+            }
+
+            var isKnown = period is not null && periods.ContainsKey(period);
+            if (
+                period is not null
+                && (
+                    isKnown
+                        ? id < periods[period].Start
+                        : string.CompareOrdinal(period, periods.Keys.FirstOrDefault()) < 0
+                )
+            )
+            {
+                OlderThanRegisterCount++;
+            }
+            else if (isKnown && id < periods[period!].FirstRetainedId)
+            {
+                ArchivedCount++;
+            }
+            else
+            {
+                _differences.Add(new RegisterDiscrepancy(number, "", "", "issued, and never given"));
+            }
+        }
+    }
+}

@@ -1,0 +1,147 @@
+using Ordo.Cli.Api;
+using Ordo.Cli.Clients;
+using Ordo.Client;
+using Ordo.CommandLine;
+
+namespace Ordo.Cli.Watch;
+
+internal sealed record WatchOptions(string Sequence, int Count, TimeSpan Interval, bool Json);
+
+/// <summary>
+/// Asks for ids on and on and prints them as they come; in a terminal a line below them tells how it goes.
+/// </summary>
+internal sealed class IdWatchLoop(
+    WatchOptions options,
+    Func<CancellationToken, Task<IdRange>> requestIds,
+    ConnectionMonitor connections,
+    WatchStatistics statistics,
+    TextWriter output,
+    TimeProvider clock
+)
+{
+    /// <summary>How often the line in a terminal is written anew.</summary>
+    private static readonly TimeSpan RefreshInterval = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>How long ids that were asked for when the watch ended may still take.</summary>
+    private static readonly TimeSpan FinalResponseTimeout = TimeSpan.FromSeconds(1);
+
+    private readonly bool _isTerminal = !Console.IsOutputRedirected && !Console.IsErrorRedirected;
+    private long _requestedAt;
+
+    /// <summary>Goes on until it is stopped, unless the first request already fails.</summary>
+    public async Task RunAsync(CancellationToken stop)
+    {
+        using var status = new ProgressLine();
+        try
+        {
+            while (true)
+            {
+                await RequestAsync(status, stop);
+                await PauseAsync(status, stop);
+            }
+        }
+        catch (OrdoCanceledException canceled)
+        {
+            await AwaitFinalResponseAsync(canceled, status);
+        }
+        catch (OperationCanceledException) when (stop.IsCancellationRequested)
+        {
+            // Nothing was under way.
+        }
+    }
+
+    private async Task RequestAsync(ProgressLine status, CancellationToken stop)
+    {
+        _requestedAt = clock.GetTimestamp();
+        try
+        {
+            var request = requestIds(stop);
+            while (
+                _isTerminal
+                && await Task.WhenAny(request, Task.Delay(RefreshInterval, CancellationToken.None)) != request
+            )
+            {
+                ShowStatus(status, clock.GetElapsedTime(_requestedAt));
+            }
+
+            Print(await request, status);
+        }
+        catch (CommandException failure) when (statistics.IdCount > 0)
+        {
+            // A cluster that has answered before may do so again.
+            RecordFailure(isOutcomeUnknown: failure is OutcomeUnknownException);
+            status.Clear();
+            StandardError.WriteLine(failure.Message);
+        }
+    }
+
+    private async Task PauseAsync(ProgressLine status, CancellationToken stop)
+    {
+        var remaining = options.Interval;
+        while (remaining > TimeSpan.Zero)
+        {
+            var delay = _isTerminal && remaining > RefreshInterval ? RefreshInterval : remaining;
+            await Task.Delay(delay, stop);
+            remaining -= delay;
+            ShowStatus(status, waiting: null);
+        }
+    }
+
+    private async Task AwaitFinalResponseAsync(OrdoCanceledException canceled, ProgressLine status)
+    {
+        try
+        {
+            Print(await canceled.Outcome.WaitAsync(FinalResponseTimeout, clock), status);
+        }
+        catch (Exception failure) when (failure is OrdoException or TimeoutException)
+        {
+            RecordFailure(isOutcomeUnknown: failure is OrdoOutcomeUnknownException or TimeoutException);
+        }
+    }
+
+    private void RecordFailure(bool isOutcomeUnknown)
+    {
+        if (isOutcomeUnknown)
+        {
+            statistics.RecordUnknownOutcome();
+        }
+        else
+        {
+            statistics.RecordFailure();
+        }
+    }
+
+    private void Print(in IdRange ids, ProgressLine status)
+    {
+        var latency = clock.GetElapsedTime(_requestedAt);
+        statistics.RecordResponse(ids, latency);
+        status.Clear();
+        var issued = new IssuedIds(options.Sequence, ids, IdempotencyKey: null);
+        output.WriteLine(
+            options.Json
+                ? issued.ToJson(json =>
+                {
+                    json.WriteNumber("ms", Math.Round(latency.TotalMilliseconds, 3));
+                    json.WriteString("member", connections.CurrentMember);
+                })
+                : issued.ToText()
+        );
+        ShowStatus(status, waiting: null);
+    }
+
+    private void ShowStatus(ProgressLine status, TimeSpan? waiting)
+    {
+        if (_isTerminal)
+        {
+            status.Show(
+                WatchFormatter.FormatStatus(
+                    statistics,
+                    connections.CurrentMember,
+                    connections.ReconnectCount,
+                    waiting,
+                    Console.WindowWidth - 1
+                )
+            );
+        }
+    }
+}

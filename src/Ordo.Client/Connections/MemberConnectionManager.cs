@@ -1,0 +1,401 @@
+using Grpc.Core;
+using Microsoft.Extensions.Logging;
+using Ordo.Protocol.V1;
+
+namespace Ordo.Client.Connections;
+
+/// <summary>
+/// The way to the cluster: one connection to one member for all that the client does, and another one when it breaks.
+/// </summary>
+/// <remarks>
+/// Only those who need it make it connect, so that an idle client leaves a cluster that is down alone.
+/// </remarks>
+internal sealed partial class MemberConnectionManager : IAsyncDisposable
+{
+    // Above the rest after a lost connection and the wait after a first failure.
+    private static readonly TimeSpan FailFastMaxDelay = TimeSpan.FromMilliseconds(50);
+
+    private readonly ClientSettings _settings;
+    private readonly ILogger _logger;
+    private readonly MemberSelector _selector;
+    private readonly HashSet<Uri> _configuredEndpoints;
+    private readonly Lock _lock = new();
+    private readonly CancellationToken _closingToken;
+    private MemberConnection? _current;
+    private Task<MemberConnection?>? _connectTask;
+    private Guid? _clusterId;
+
+    public MemberConnectionManager(ClientSettings settings, ILogger logger, CancellationToken closingToken)
+    {
+        _closingToken = closingToken;
+        _settings = settings;
+        _logger = logger;
+        _clusterId = settings.ClusterId;
+        _selector = new MemberSelector(settings.Random, settings.MaxBackoff);
+        _configuredEndpoints = [.. settings.Endpoints];
+        foreach (var address in settings.Endpoints)
+        {
+            _selector.Add(address);
+        }
+    }
+
+    /// <summary>Why the last attempt failed, in one sentence for a caller who waited in vain.</summary>
+    public string LastFailure { get; private set; } = "No member was asked yet.";
+
+    public MemberConnection? Current
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return _current;
+            }
+        }
+    }
+
+    /// <summary>
+    /// What a member said of itself whose cluster is not formed; null when the last attempt found none such.
+    /// </summary>
+    public DescribeReply? BootstrappingReply { get; private set; }
+
+    /// <summary>
+    /// Set once no member may be used: the members listed belong to several clusters, or to another one than named.
+    /// </summary>
+    public OrdoRejectedException? ClusterMismatchError { get; private set; }
+
+    /// <summary>
+    /// Set while no member is trusted: their certificates, or what this program trusts, must change first.
+    /// </summary>
+    public OrdoUnavailableException? TrustError { get; private set; }
+
+    /// <summary>
+    /// Whether a member may be tried within a moment; false when all that are known have just failed.
+    /// </summary>
+    public bool CanConnectNow
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return _current is not null
+                    || (_selector.SelectNext(_settings.Elapsed) is { } next && next.Delay < FailFastMaxDelay);
+            }
+        }
+    }
+
+    /// <summary>
+    /// The connection, made now if there is none; null when one attempt failed. The next attempt waits as it must.
+    /// </summary>
+    public ValueTask<MemberConnection?> TryGetConnectionAsync()
+    {
+        lock (_lock)
+        {
+            if (_current is { } connection)
+            {
+                return new ValueTask<MemberConnection?>(connection);
+            }
+
+            if (_closingToken.IsCancellationRequested)
+            {
+                return default;
+            }
+
+            if (_connectTask is null or { IsCompleted: true })
+            {
+                _connectTask = DetachedContext.RunAsync(ConnectAsync);
+            }
+
+            return new ValueTask<MemberConnection?>(_connectTask);
+        }
+    }
+
+    /// <summary>Gives up a connection that is of no use any more; who says so second changes nothing.</summary>
+    public void ReportFailure(MemberConnection connection, string reason)
+    {
+        lock (_lock)
+        {
+            if (_current != connection)
+            {
+                return;
+            }
+
+            _current = null;
+            _selector.RecordDisconnect(connection.Address, _settings.Elapsed);
+            LastFailure = $"{FormatAddress(connection.Address)}: {reason}";
+        }
+
+        LogConnectionLost(FormatAddress(connection.Address), reason);
+        connection.Channel.Dispose();
+    }
+
+    /// <summary>Notes that a member gave somebody an outcome: its failures before are forgotten.</summary>
+    public void ReportSuccess(MemberConnection connection)
+    {
+        if (connection.RecordSuccess())
+        {
+            lock (_lock)
+            {
+                _selector.RecordSuccess(connection.Address);
+            }
+        }
+    }
+
+    /// <summary>
+    /// Notes that a member answered, and did not do it; one that does nothing for anybody is left for another one.
+    /// </summary>
+    public void ReportUnavailable(MemberConnection connection)
+    {
+        if (connection.RecordUnavailable(_settings.Elapsed))
+        {
+            ReportFailure(connection, "it does not do what it is asked.");
+        }
+    }
+
+    /// <summary>Closes the connection. One that is being made closes itself.</summary>
+    public void Close()
+    {
+        if (DetachCurrent() is { } connection)
+        {
+            connection.Channel.Dispose();
+        }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        Task<MemberConnection?>? connectTask;
+        lock (_lock)
+        {
+            connectTask = _connectTask;
+        }
+
+        if (connectTask is not null)
+        {
+            await connectTask.ConfigureAwait(false); // It gives null when it is closed.
+        }
+
+        if (DetachCurrent() is { } connection)
+        {
+            connection.Channel.Dispose();
+        }
+    }
+
+    private MemberConnection? DetachCurrent()
+    {
+        lock (_lock) // A connection that is made at this moment is either seen here, or sees that the client is closed.
+        {
+            var connection = _current;
+            _current = null;
+            return connection;
+        }
+    }
+
+    private async Task<MemberConnection?> ConnectAsync()
+    {
+        (Uri Address, TimeSpan Delay)? choice;
+        lock (_lock)
+        {
+            choice = _selector.SelectNext(_settings.Elapsed);
+        }
+
+        if (choice is not { } next)
+        {
+            return null;
+        }
+
+        try
+        {
+            if (next.Delay > TimeSpan.Zero)
+            {
+                await Task.Delay(next.Delay, _settings.Clock, _closingToken).ConfigureAwait(false);
+            }
+
+            return await ConnectToAsync(next.Address).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (_closingToken.IsCancellationRequested)
+        {
+            return null;
+        }
+    }
+
+    private async Task<MemberConnection?> ConnectToAsync(Uri address)
+    {
+        var channel = new MemberChannel(address, _settings);
+        MemberConnection? connection = null;
+        BootstrappingReply = null;
+        try
+        {
+            var description = await DescribeAsync(channel, _settings.ConnectTimeout).ConfigureAwait(false);
+            if (await ValidateMemberAsync(address, description).ConfigureAwait(false) is { } reason)
+            {
+                RecordConnectFailure(address, reason);
+                return null;
+            }
+
+            return connection = Activate(new MemberConnection(address, channel), description);
+        }
+        catch (MemberCallException failure)
+        {
+            RecordConnectFailure(
+                address,
+                failure.Message,
+                failure.IsTlsFailure || failure.StatusCode == StatusCode.Unauthenticated,
+                failure.StatusCode == StatusCode.Unauthenticated
+            );
+            return null;
+        }
+        finally
+        {
+            if (connection is null)
+            {
+                channel.Dispose();
+            }
+        }
+    }
+
+    /// <summary>Why a member that answers cannot be used; null when it can.</summary>
+    private async Task<string?> ValidateMemberAsync(Uri address, DescribeReply description)
+    {
+        if (!Guid.TryParse(description.ClusterId, out var clusterId))
+        {
+            BootstrappingReply = description;
+            return "its cluster is not formed yet.";
+        }
+
+        if (_clusterId is null)
+        {
+            await CheckEndpointClusterIdsAsync(address, clusterId, description).ConfigureAwait(false);
+            _clusterId ??= clusterId;
+        }
+
+        if (clusterId == _clusterId && ClusterMismatchError is null)
+        {
+            return null;
+        }
+
+        var reason = ClusterMismatchError?.Message
+            ?? $"{FormatAddress(address)} is a member of cluster {clusterId}, not of {_clusterId}.";
+        lock (_lock)
+        {
+            _selector.Exclude(address, reason);
+            if (_selector.AllExcludedReason is { } exclusionReason)
+            {
+                ClusterMismatchError ??= new OrdoRejectedException(
+                    OrdoErrorCode.ClusterMismatch,
+                    $"{exclusionReason} List the members of the intended cluster. If it was restored, restart this application."
+                );
+            }
+        }
+
+        LogClusterMismatch(reason);
+        return reason;
+    }
+
+    /// <summary>
+    /// Finds, before the first id, listed members of another cluster: with them nobody can say which cluster is meant.
+    /// </summary>
+    private async Task CheckEndpointClusterIdsAsync(Uri address, Guid clusterId, DescribeReply description)
+    {
+        var knownAddresses = description
+            .Members.Select(member =>
+                MemberAddress.TryParse(member.Address, address, out var memberAddress) ? memberAddress : null
+            )
+            .Append(address)
+            .ToHashSet();
+        var others = await Task.WhenAll(
+                _configuredEndpoints.Where(endpoint => !knownAddresses.Contains(endpoint)).Select(GetClusterIdAsync)
+            )
+            .ConfigureAwait(false);
+        var foreignMembers = others
+            .Where(other => other.ClusterId is { } otherClusterId && otherClusterId != clusterId)
+            .ToList();
+        if (foreignMembers.Count > 0)
+        {
+            ClusterMismatchError = new OrdoRejectedException(
+                OrdoErrorCode.ClusterMismatch,
+                $"The endpoints belong to several clusters: {FormatAddress(address)} to {clusterId}, {FormatAddress(foreignMembers[0].Address)} to {foreignMembers[0].ClusterId}. List the members of one, or set ClusterId."
+            );
+        }
+    }
+
+    private async Task<(Uri Address, Guid? ClusterId)> GetClusterIdAsync(Uri address)
+    {
+        using var channel = new MemberChannel(address, _settings);
+        try
+        {
+            var description = await DescribeAsync(channel, _settings.ClusterIdCheckTimeout).ConfigureAwait(false);
+            return (address, Guid.TryParse(description.ClusterId, out var clusterId) ? clusterId : null);
+        }
+        catch (MemberCallException)
+        {
+            return (address, null); // It is judged when it is used.
+        }
+    }
+
+    private MemberConnection? Activate(MemberConnection connection, DescribeReply description)
+    {
+        lock (_lock)
+        {
+            if (_closingToken.IsCancellationRequested)
+            {
+                return null;
+            }
+
+            foreach (var member in description.Members)
+            {
+                if (MemberAddress.TryParse(member.Address, connection.Address, out var address))
+                {
+                    _selector.Add(address);
+                }
+            }
+
+            _current = connection;
+        }
+
+        OrdoClientTelemetry.RecordConnection(FormatAddress(connection.Address));
+        LogConnected((int)description.AnsweredBy, FormatAddress(connection.Address));
+        return connection;
+    }
+
+    private void RecordConnectFailure(
+        Uri address,
+        string reason,
+        bool isUntrusted = false,
+        bool isUnauthenticated = false
+    )
+    {
+        lock (_lock)
+        {
+            _selector.RecordFailure(address, _settings.Elapsed, isUntrusted);
+            LastFailure = reason.StartsWith(FormatAddress(address), StringComparison.Ordinal)
+                ? reason
+                : $"{FormatAddress(address)}: {reason}";
+            TrustError =
+                _selector.AreAllUntrusted && isUnauthenticated
+                    ? new OrdoRejectedException(OrdoErrorCode.AccessDenied, LastFailure)
+                : _selector.AreAllUntrusted
+                    ? new OrdoUnavailableException(
+                        $"No member is trusted: a certificate must be for its member's address and have a root that this machine trusts (SSL_CERT_FILE names a file of roots). Last: {LastFailure}"
+                    )
+                : null;
+        }
+
+        LogUnreachable(FormatAddress(address), reason);
+    }
+
+    private Task<DescribeReply> DescribeAsync(MemberChannel channel, TimeSpan timeout) =>
+        channel.CallAsync(UnaryCallInvoker.DescribeRpc, new DescribeRequest(), timeout, _closingToken);
+
+    private static string FormatAddress(Uri address) => address.GetLeftPart(UriPartial.Authority);
+
+    [LoggerMessage(EventId = 1, Level = LogLevel.Information, Message = "Connected to member {Member} at {Address}.")]
+    private partial void LogConnected(int member, string address);
+
+    [LoggerMessage(EventId = 2, Level = LogLevel.Warning, Message = "Lost {Address}: {Reason}")]
+    private partial void LogConnectionLost(string address, string reason);
+
+    [LoggerMessage(EventId = 3, Level = LogLevel.Debug, Message = "{Address} is of no use now: {Reason}")]
+    private partial void LogUnreachable(string address, string reason);
+
+    [LoggerMessage(EventId = 4, Level = LogLevel.Error, Message = "A listed member is not used: {Reason}")]
+    private partial void LogClusterMismatch(string reason);
+}

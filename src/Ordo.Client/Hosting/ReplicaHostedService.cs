@@ -1,0 +1,76 @@
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+
+namespace Ordo.Client.Hosting;
+
+/// <summary>Joins a replica when the host starts, and disposes of it when the host stops.</summary>
+internal sealed partial class ReplicaHostedService<TState>(Replica<TState> replica, ReplicaOptions options)
+    : IHostedService,
+        IAsyncDisposable
+    where TState : class, new()
+{
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(250);
+
+    private readonly CancellationTokenSource _stopSource = new();
+
+    /// <summary>Completes when the replica has joined, or fails with the first error that is not temporary.</summary>
+    private readonly TaskCompletionSource _joined = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    private Task _joinTask = Task.CompletedTask;
+
+    public Replica<TState> Replica => replica;
+
+    /// <summary>Waits for a limited time, because the quorum may depend on hosts that start after this one.</summary>
+    public async Task StartAsync(CancellationToken cancellationToken)
+    {
+        _joinTask = DetachedContext.RunAsync(() => JoinAsync(_stopSource.Token));
+        try
+        {
+            await _joined.Task.WaitAsync(options.StartTimeout, cancellationToken).ConfigureAwait(false);
+        }
+        catch (TimeoutException)
+        {
+            LogNotJoined(options.Logger, replica.Topic.Name, options.StartTimeout.TotalSeconds);
+        }
+    }
+
+    public Task StopAsync(CancellationToken cancellationToken) => DisposeAsync().AsTask();
+
+    public async ValueTask DisposeAsync()
+    {
+        await _stopSource.CancelAsync().ConfigureAwait(false);
+        await _joinTask.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await replica.DisposeAsync().ConfigureAwait(false);
+    }
+
+    private async Task JoinAsync(CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            try
+            {
+                await replica.JoinAsync(cancellationToken).ConfigureAwait(false);
+                _joined.TrySetResult();
+                return;
+            }
+            catch (OrdoException failure) when (failure is not OrdoRejectedException)
+            {
+                // The replica logs why the cluster is unavailable.
+            }
+            catch (Exception failure) when (!cancellationToken.IsCancellationRequested)
+            {
+                _joined.TrySetException(failure);
+                _ = _joined.Task.Exception; // After the timeout, only the log and the health check report it.
+            }
+
+            await Task.Delay(RetryInterval, cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    [LoggerMessage(
+        EventId = 17,
+        Level = LogLevel.Warning,
+        Message = "The replica of {Topic} did not join within {Seconds} s. It keeps trying in the background."
+    )]
+    private static partial void LogNotJoined(ILogger logger, string topic, double seconds);
+}

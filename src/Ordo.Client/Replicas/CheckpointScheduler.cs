@@ -1,0 +1,137 @@
+using Microsoft.Extensions.Logging;
+
+namespace Ordo.Client;
+
+/// <summary>
+/// When a replica saves the state for all: after so many commands or bytes, unless another one has just done so.
+/// </summary>
+/// <param name="isUnderTest">
+/// Whether to checkpoint early: after each of the first commands, and then whenever the topic has grown by a tenth.
+/// </param>
+internal sealed partial class CheckpointScheduler(ITopic topic, ReplicaOptions options, bool isUnderTest)
+{
+    private const long CheckpointIntervalBytes = 8 * 1024 * 1024;
+    private const long EarlyCheckpointCount = 100;
+
+    private long _checkpointOffset;
+    private long _dueOffset = options.CheckpointInterval;
+    private long _bytesSinceCheckpoint;
+    private long _stateBytes;
+    private volatile Exception? _lastFailure;
+
+    /// <summary>Why the state could not be saved at the last attempt, or null if it could.</summary>
+    public Exception? LastFailure => _lastFailure;
+
+    /// <summary>Creates the topic so that commands go once two checkpoints cover them, and never before.</summary>
+    public async Task CreateTopicAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            await topic
+                .CreateAsync(
+                    new TopicRetention(
+                        MaxMessages: 2L * options.CheckpointInterval,
+                        MaxBytes: 2 * CheckpointIntervalBytes,
+                        RequireCheckpoint: true
+                    ),
+                    cancellationToken
+                )
+                .ConfigureAwait(false);
+        }
+        catch (OrdoRejectedException rejection) when (rejection.ErrorCode == OrdoErrorCode.ConfigurationMismatch)
+        {
+            // Somebody has set other limits, which hold.
+        }
+    }
+
+    public void OnCheckpointLoaded(TopicCheckpoint? checkpoint) =>
+        ScheduleNext(checkpoint?.Offset ?? 0, checkpoint?.State.Length ?? 0);
+
+    public bool IsDue(TopicMessage message)
+    {
+        _bytesSinceCheckpoint += message.Data.Length;
+        return message.Offset >= _dueOffset
+            || _bytesSinceCheckpoint >= Math.Max(CheckpointIntervalBytes, _stateBytes / 2);
+    }
+
+    /// <summary>
+    /// Saves the state, if no other replica has meanwhile. That it cannot be saved now is no harm: the next one will
+    /// be.
+    /// </summary>
+    /// <param name="lastMessage">The last message that the state covers.</param>
+    /// <param name="encode">Creates a verified checkpoint, or throws.</param>
+    public async Task SaveAsync(TopicMessage lastMessage, Func<byte[]> encode, CancellationToken cancellationToken)
+    {
+        var offset = lastMessage.Offset;
+        try
+        {
+            var topicInfo = await topic.GetAsync(cancellationToken: cancellationToken).ConfigureAwait(false);
+            if (topicInfo?.Id == lastMessage.TopicId && topicInfo.CheckpointOffset > _checkpointOffset)
+            {
+                _lastFailure = null;
+                ScheduleNext(topicInfo.CheckpointOffset, _stateBytes);
+                return;
+            }
+
+            var state = encode();
+            await topic.SaveCheckpointAsync(lastMessage, state, cancellationToken).ConfigureAwait(false);
+            _lastFailure = null;
+            ScheduleNext(offset, state.Length);
+        }
+#pragma warning disable CA1031 // The replica itself is sound, and without a checkpoint no message is trimmed.
+        catch (Exception failure) when (!cancellationToken.IsCancellationRequested)
+#pragma warning restore CA1031
+        {
+            if (IsTransient(failure))
+            {
+                LogCheckpointPostponed(options.Logger, topic.Name, failure.Message);
+            }
+            else
+            {
+                _lastFailure = failure;
+                LogCheckpointFailed(options.Logger, failure, topic.Name, failure.Message);
+            }
+
+            ScheduleNext(_checkpointOffset, _stateBytes);
+            _dueOffset = isUnderTest ? offset + 1 : offset + (options.CheckpointInterval / 10) + 1;
+        }
+    }
+
+    /// <summary>Whether a later attempt can succeed without anyone's help.</summary>
+    private static bool IsTransient(Exception failure) =>
+        failure switch
+        {
+            // Another replica was faster, or the topic was removed and this replica is about to start over.
+            OrdoRejectedException rejection => rejection.ErrorCode
+                is OrdoErrorCode.CheckpointOutdated
+                    or OrdoErrorCode.MessageNotFound
+                    or OrdoErrorCode.TopicNotFound,
+            _ => failure is OrdoException,
+        };
+
+    /// <summary>Replicas take turns by chance: the first one whose turn it is saves for all.</summary>
+    private void ScheduleNext(long offset, long stateBytes)
+    {
+        (_checkpointOffset, _bytesSinceCheckpoint, _stateBytes) = (offset, 0, stateBytes);
+        _dueOffset =
+            offset + options.CheckpointInterval + Random.Shared.NextInt64((options.CheckpointInterval / 4) + 1);
+        if (isUnderTest)
+        {
+            _dueOffset = Math.Min(_dueOffset, offset + (offset < EarlyCheckpointCount ? 1 : offset / 10));
+        }
+    }
+
+    [LoggerMessage(
+        EventId = 16,
+        Level = LogLevel.Error,
+        Message = "Cannot checkpoint the replica of {Topic}, so its messages are not trimmed. {Reason}"
+    )]
+    private static partial void LogCheckpointFailed(ILogger logger, Exception cause, string topic, string reason);
+
+    [LoggerMessage(
+        EventId = 14,
+        Level = LogLevel.Warning,
+        Message = "The state of {Topic} was not saved, and will be later: {Reason}"
+    )]
+    private static partial void LogCheckpointPostponed(ILogger logger, string topic, string reason);
+}

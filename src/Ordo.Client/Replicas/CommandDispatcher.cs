@@ -1,0 +1,69 @@
+using System.Text.Json;
+
+namespace Ordo.Client;
+
+/// <summary>Applies commands to a state whose types are known only when the program runs.</summary>
+internal abstract class CommandDispatcher<TState>
+    where TState : class
+{
+    /// <summary>Finds the one pair of command and result that the state knows.</summary>
+    public static CommandDispatcher<TState> Create()
+    {
+        var interfaces = typeof(TState)
+            .GetInterfaces()
+            .Where(type => type.IsGenericType && type.GetGenericTypeDefinition() == typeof(IReplicatedState<,>))
+            .ToList();
+        return interfaces is [var stateInterface]
+            ? (CommandDispatcher<TState>)
+                Activator.CreateInstance(
+                    typeof(TypedDispatcher<,>).MakeGenericType([
+                        typeof(TState),
+                        .. stateInterface.GetGenericArguments(),
+                    ])
+                )!
+            : throw new ArgumentException(
+                $"{typeof(TState).Name} must implement IReplicated<TCommand, TResult> once, not {interfaces.Count} times; several commands can be one base type with [JsonDerivedType]."
+            );
+    }
+
+    /// <exception cref="JsonException">
+    /// The command was written by a program that this one does not understand.
+    /// </exception>
+    public abstract object? Deserialize(ReadOnlySpan<byte> json, JsonSerializerOptions options);
+
+    public abstract object? Apply(TState state, object? command);
+
+    public abstract Type ResultType { get; }
+
+    /// <summary>Serializes a command, and verifies that the replicas will read the same data.</summary>
+    /// <exception cref="ArgumentException">The JSON would lose data. The message names the field.</exception>
+    public byte[] Serialize<TCommand>(TCommand command, JsonSerializerOptions options)
+    {
+        var json = JsonSerializer.SerializeToUtf8Bytes(command, options);
+        if (
+            command is not null
+            && FieldComparer.FindCommandDifference(command, Deserialize(json, options)) is { } difference
+        )
+        {
+            throw new ArgumentException(
+                $"The command would lose data: after reading its JSON, {difference}. Use settable properties or "
+                    + "constructor parameters, declare derived types with [JsonDerivedType], and mark members that "
+                    + "are not data with [JsonIgnore].",
+                nameof(command)
+            );
+        }
+
+        return json;
+    }
+
+    private sealed class TypedDispatcher<TCommand, TResult> : CommandDispatcher<TState>
+    {
+        public override Type ResultType => typeof(TResult);
+
+        public override object? Deserialize(ReadOnlySpan<byte> json, JsonSerializerOptions options) =>
+            JsonSerializer.Deserialize<TCommand>(json, options);
+
+        public override object? Apply(TState state, object? command) =>
+            ((IReplicatedState<TCommand, TResult>)state).Apply((TCommand)command!);
+    }
+}

@@ -1,0 +1,125 @@
+using System.Globalization;
+using System.Numerics;
+using System.Text;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+
+namespace Ordo.Client;
+
+/// <summary>The framework types that are saved as one JSON value. That value is never a JSON object.</summary>
+internal static class ScalarSerializer
+{
+    private static readonly Dictionary<string, StringComparer> StringComparers = new()
+    {
+        [nameof(StringComparer.Ordinal)] = StringComparer.Ordinal,
+        [nameof(StringComparer.OrdinalIgnoreCase)] = StringComparer.OrdinalIgnoreCase,
+        [nameof(StringComparer.InvariantCulture)] = StringComparer.InvariantCulture,
+        [nameof(StringComparer.InvariantCultureIgnoreCase)] = StringComparer.InvariantCultureIgnoreCase,
+    };
+
+    private static readonly JsonSerializerOptions Options = new()
+    {
+        NumberHandling = JsonNumberHandling.AllowNamedFloatingPointLiterals,
+        Converters =
+        {
+            new ExactStringConverter(),
+            new TextConverter<char>(value => value.ToString(), char.Parse),
+            new TextConverter<DateTime>(FormatDateTime, ParseDateTime),
+            new TextConverter<BigInteger>(
+                value => value.ToString(CultureInfo.InvariantCulture),
+                text => BigInteger.Parse(text, CultureInfo.InvariantCulture)
+            ),
+            new TextConverter<JsonElement>(FormatElement, text => text == "" ? default : JsonElement.Parse(text)),
+            new TextConverter<StringBuilder>(value => value.ToString(), text => new StringBuilder(text)),
+            new TextConverter<StringComparer>(FormatComparer, name => StringComparers[name]),
+            new TextConverter<ReferenceEqualityComparer>(_ => "", _ => ReferenceEqualityComparer.Instance),
+            new TextConverter<Lock>(_ => "", _ => new Lock()),
+        },
+    };
+
+    public static IReadOnlySet<Type> SupportedTypes { get; } =
+        new HashSet<Type>([
+            .. new[] { typeof(bool), typeof(char), typeof(string), typeof(StringBuilder), typeof(byte[]) },
+            .. new[] { typeof(sbyte), typeof(short), typeof(int), typeof(long), typeof(Int128), typeof(BigInteger) },
+            .. new[] { typeof(byte), typeof(ushort), typeof(uint), typeof(ulong), typeof(UInt128) },
+            .. new[] { typeof(Half), typeof(float), typeof(double), typeof(decimal) },
+            .. new[] { typeof(DateTime), typeof(DateTimeOffset), typeof(DateOnly), typeof(TimeOnly), typeof(TimeSpan) },
+            .. new[] { typeof(Guid), typeof(Uri), typeof(Version), typeof(JsonElement) },
+            .. new[] { typeof(StringComparer), typeof(ReferenceEqualityComparer), typeof(Lock) },
+        ]);
+
+    public static bool IsMutable(Type type) =>
+        type == typeof(byte[]) || type == typeof(StringBuilder) || type == typeof(Lock);
+
+    public static void Write(Utf8JsonWriter writer, object value, Type type) =>
+        JsonSerializer.Serialize(writer, value, type, Options);
+
+    public static object? Read(JsonElement json, Type type) => json.Deserialize(type, Options);
+
+    /// <summary>Compares two scalars, including details that their own <c>Equals</c> ignores.</summary>
+    public static bool AreEqual(object left, object right) =>
+        (left, right) switch
+        {
+            (DateTime a, DateTime b) => a == b && a.Kind == b.Kind,
+            (DateTimeOffset a, DateTimeOffset b) => a.EqualsExact(b),
+            (decimal a, decimal b) => a == b && a.Scale == b.Scale,
+            (Uri a, Uri b) => a.OriginalString == b.OriginalString,
+            (byte[] a, byte[] b) => a.AsSpan().SequenceEqual(b),
+            (StringBuilder a, StringBuilder b) => a.Equals(b),
+            (JsonElement a, JsonElement b) => FormatElement(a) == FormatElement(b),
+            (Lock, Lock) => true,
+            _ => left.Equals(right),
+        };
+
+    // The default format of a local time is converted to the time zone of the process that reads it.
+    private static string FormatDateTime(DateTime value) =>
+        string.Create(CultureInfo.InvariantCulture, $"{new DateTime(value.Ticks):O} {value.Kind}");
+
+    private static DateTime ParseDateTime(string text)
+    {
+        var parts = text.Split(' ');
+        var time = DateTime.ParseExact(parts[0], "O", CultureInfo.InvariantCulture);
+        return DateTime.SpecifyKind(time, Enum.Parse<DateTimeKind>(parts[1]));
+    }
+
+    private static string FormatElement(JsonElement value) =>
+        value.ValueKind == JsonValueKind.Undefined ? "" : value.GetRawText();
+
+    private static string FormatComparer(StringComparer comparer) =>
+        StringComparers.FirstOrDefault(known => known.Value.Equals(comparer)).Key
+        ?? throw new NotSupportedException("Only the ordinal and invariant string comparers are supported.");
+
+    private sealed class TextConverter<T>(Func<T, string> format, Func<string, T> parse) : JsonConverter<T>
+    {
+        public override T Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
+            parse(JsonSerializer.Deserialize<string>(ref reader, options)!);
+
+        public override void Write(Utf8JsonWriter writer, T value, JsonSerializerOptions options) =>
+            JsonSerializer.Serialize(writer, format(value), options);
+    }
+
+    /// <summary>
+    /// Writes a string with an unpaired surrogate, which UTF-8 cannot represent, as an array of UTF-16 code units.
+    /// </summary>
+    private sealed class ExactStringConverter : JsonConverter<string>
+    {
+        public override string? Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
+            reader.TokenType == JsonTokenType.StartArray
+                ? string.Concat(JsonSerializer.Deserialize<ushort[]>(ref reader, options)!.Select(unit => (char)unit))
+                : reader.GetString();
+
+        public override void Write(Utf8JsonWriter writer, string value, JsonSerializerOptions options)
+        {
+            // Enumerating runes yields the replacement character for an unpaired surrogate.
+            var hasSurrogates = value.AsSpan().ContainsAnyInRange('\uD800', '\uDFFF');
+            if (hasSurrogates && value.EnumerateRunes().Contains(Rune.ReplacementChar))
+            {
+                JsonSerializer.Serialize(writer, value.Select(unit => (ushort)unit), options);
+            }
+            else
+            {
+                writer.WriteStringValue(value);
+            }
+        }
+    }
+}

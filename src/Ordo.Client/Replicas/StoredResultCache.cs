@@ -1,0 +1,129 @@
+using System.Text.Json.Serialization;
+
+namespace Ordo.Client;
+
+/// <summary>The result of a command that was submitted with an idempotency key.</summary>
+/// <param name="Offset">The offset of the command.</param>
+/// <param name="KeyHash">Identifies the key, because an offset alone may belong to a recreated topic.</param>
+/// <param name="Data">The serialized result, or null if it cannot be serialized.</param>
+internal sealed record StoredResult(long Offset, string KeyHash, byte[]? Data)
+{
+    /// <summary>The original result, in case it cannot be copied. Only replicas that applied it have it.</summary>
+    [JsonIgnore]
+    public object? Unserialized { get; init; }
+}
+
+/// <summary>The results of the newest commands with an idempotency key. It is not thread-safe.</summary>
+/// <remarks>
+/// The cluster stores only the offset for a key. Every replica records the results, and checkpoints include them, so
+/// that a retry gets the original result from any process. A result is serialized at once, because it may refer to a
+/// part of the state that later commands change.
+/// </remarks>
+internal sealed class StoredResultCache(Func<FieldSerializer> createSerializer, int maxCount)
+{
+    private const int MaxBytes = 8 * 1024 * 1024;
+
+    private readonly Lazy<FieldSerializer> _serializer = new(createSerializer);
+    private readonly Queue<StoredResult> _oldestFirst = new();
+    private readonly Dictionary<long, StoredResult> _byOffset = [];
+    private readonly Dictionary<string, (int PinCount, StoredResult? Result)> _pins = [];
+    private long _bytes;
+
+    public IEnumerable<StoredResult> All => _oldestFirst;
+
+    public void Load(IEnumerable<StoredResult> results)
+    {
+        _oldestFirst.Clear();
+        _byOffset.Clear();
+        _bytes = 0;
+        foreach (var result in results)
+        {
+            Add(result);
+        }
+    }
+
+    /// <summary>Keeps the next result for a key until <see cref="Unpin"/>, even if it is evicted.</summary>
+    public void Pin(string keyHash)
+    {
+        var (pinCount, result) = _pins.GetValueOrDefault(keyHash);
+        _pins[keyHash] = (pinCount + 1, result);
+    }
+
+    public void Unpin(string keyHash)
+    {
+        _pins.Remove(keyHash, out var pin);
+        if (pin.PinCount > 1)
+        {
+            _pins[keyHash] = (pin.PinCount - 1, pin.Result);
+        }
+    }
+
+    /// <summary>
+    /// Records a result. A result that cannot be serialized must not fail a command that was applied.
+    /// </summary>
+    public void Add(long offset, string keyHash, object? result)
+    {
+        StoredResult stored;
+        try
+        {
+            stored = new StoredResult(offset, keyHash, _serializer.Value.Serialize(result));
+        }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            stored = new StoredResult(offset, keyHash, Data: null) { Unserialized = result };
+        }
+
+        Add(stored);
+        if (_pins.TryGetValue(keyHash, out var pin))
+        {
+            _pins[keyHash] = (pin.PinCount, stored with { Unserialized = result });
+        }
+    }
+
+    public bool TryGet(long offset, string keyHash, out object? result)
+    {
+        var pinned = _pins.GetValueOrDefault(keyHash).Result;
+        var isPinned = pinned?.Offset == offset;
+        var stored = isPinned ? pinned : _byOffset.GetValueOrDefault(offset);
+        if (stored is null || stored.KeyHash != keyHash)
+        {
+            result = null;
+            return false;
+        }
+
+        if (stored.Data is not null && TryDeserialize(stored.Data, out result))
+        {
+            return true;
+        }
+
+        result = stored.Unserialized;
+        return isPinned || result is not null;
+    }
+
+    private bool TryDeserialize(byte[] data, out object? result)
+    {
+        try
+        {
+            result = _serializer.Value.Deserialize(data);
+            return true;
+        }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            result = null; // For example, another version of the application stored it.
+            return false;
+        }
+    }
+
+    private void Add(StoredResult result)
+    {
+        _oldestFirst.Enqueue(result);
+        _byOffset[result.Offset] = result;
+        _bytes += result.Data?.Length ?? 0;
+        while (_oldestFirst.Count > maxCount || (_bytes > MaxBytes && _oldestFirst.Count > 1))
+        {
+            var oldest = _oldestFirst.Dequeue();
+            _byOffset.Remove(oldest.Offset);
+            _bytes -= oldest.Data?.Length ?? 0;
+        }
+    }
+}

@@ -1,0 +1,197 @@
+using System.Diagnostics;
+using System.Threading.Tasks.Sources;
+using Google.Protobuf;
+
+namespace Ordo.Client.Requests;
+
+/// <summary>
+/// One caller that waits for ids: what it asked for, and the source of its <see cref="ValueTask{TResult}"/>.
+/// </summary>
+/// <remarks>
+/// Its lane decides under the lane's lock who ends it, and ends it outside. It goes back to the pool when the caller
+/// has taken the result. Times are timestamps of the client's clock.
+/// </remarks>
+internal sealed class PendingRequest(RequestPool pool) : IValueTaskSource<IdRange>, IValueTaskSource<long>
+{
+    private ManualResetValueTaskSourceCore<IdRange> _source = new() { RunContinuationsAsynchronously = true };
+    private CancellationTokenRegistration _cancellationRegistration;
+    private TaskCompletionSource<IdRange>? _abandonedOutcome;
+
+    public string Name { get; private set; } = "";
+    public int Count { get; private set; }
+    public string? IdempotencyKey { get; private set; }
+    public bool MustExist { get; private set; }
+
+    /// <summary>
+    /// What it publishes, one message or several, or for which documents it wants numbers; null when it asks for ids.
+    /// </summary>
+    public IMessage? Payload { get; private set; }
+
+    /// <summary>What is not known while its outcome is not.</summary>
+    public string PossibleEffectText =>
+        Payload is null or Protocol.V1.Issue ? "ids may have been given" : "the messages may have been published";
+
+    /// <summary>Why a member did not do it, as the last one said that was asked; null when none said so.</summary>
+    public string? UnavailableReason { get; set; }
+
+    /// <summary>Its number in the session of its lane.</summary>
+    public ulong RequestNumber { get; set; }
+
+    public long Deadline { get; set; }
+    public long StartedAt { get; private set; }
+
+    /// <summary>
+    /// In how many places it may be done: how often it was sent, less the times a member said that it was not done.
+    /// </summary>
+    public int UnresolvedAttempts { get; set; }
+
+    public bool WasSent { get; set; }
+
+    /// <summary>How often a member did not do it or did not know; it spaces the repeats.</summary>
+    public int RetryCount { get; set; }
+
+    /// <summary>When it is to be sent again; 0 when it does not wait for that.</summary>
+    public long RetryAt { get; set; }
+
+    public CancellationToken CancellationToken { get; private set; }
+
+    /// <summary>The trace that it belongs to; null when nobody records one.</summary>
+    public string? TraceParent { get; private set; }
+
+    /// <summary>Names the caller's task; to be read before anybody can end it.</summary>
+    public short Version => _source.Version;
+
+    public void Initialize(
+        string name,
+        int count,
+        IMessage? payload,
+        string? idempotencyKey,
+        bool mustExist,
+        long startedAt,
+        long deadline,
+        CancellationToken cancellationToken
+    )
+    {
+        (Name, Count, Payload, IdempotencyKey, MustExist) = (name, count, payload, idempotencyKey, mustExist);
+        (StartedAt, Deadline, CancellationToken) = (startedAt, deadline, cancellationToken);
+        TraceParent = Activity.Current is { Recorded: true, IdFormat: ActivityIdFormat.W3C } activity
+            ? activity.Id
+            : null;
+        (UnresolvedAttempts, RetryCount, RetryAt, WasSent, UnavailableReason) = (0, 0, 0, false, null);
+    }
+
+    /// <summary>Lets the caller's token end the wait. When it has ended already, nothing is left behind.</summary>
+    public void RegisterCancellation(SessionStream stream)
+    {
+        if (CancellationToken.CanBeCanceled)
+        {
+            _cancellationRegistration = CancellationToken.UnsafeRegister(
+                static (state, _) => ((CancellationState)state!).Cancel(),
+                new CancellationState(stream, this)
+            );
+        }
+    }
+
+    public void SetResult(in IdRange ids)
+    {
+        if (_abandonedOutcome is { } abandoned)
+        {
+            abandoned.TrySetResult(ids);
+            OrdoClientTelemetry.RecordAbandonedIds(ids.Count);
+        }
+        else
+        {
+            _source.SetResult(ids);
+        }
+    }
+
+    public void SetException(Exception failure)
+    {
+        if (_abandonedOutcome is { } abandoned)
+        {
+            abandoned.TrySetException(failure);
+            _ = abandoned.Task.Exception; // Seen: nobody need look at the outcome of what they cancelled.
+        }
+        else
+        {
+            _source.SetException(failure);
+        }
+    }
+
+    /// <summary>
+    /// Detaches the caller, though its request is under way; <see cref="CancelWait"/> then tells it the exception.
+    /// </summary>
+    /// <remarks>
+    /// Called under the lane's lock, so that nobody ends the request at the same time; the wait is ended outside.
+    /// </remarks>
+    public Exception Abandon()
+    {
+        _abandonedOutcome = new TaskCompletionSource<IdRange>(TaskCreationOptions.RunContinuationsAsynchronously);
+        return new OrdoCanceledException(_abandonedOutcome.Task, CancellationToken);
+    }
+
+    public void CancelWait(Exception exception) => _source.SetException(exception);
+
+    IdRange IValueTaskSource<IdRange>.GetResult(short token) => ConsumeResult(token);
+
+    long IValueTaskSource<long>.GetResult(short token) => ConsumeResult(token).First;
+
+    ValueTaskSourceStatus IValueTaskSource<IdRange>.GetStatus(short token) => _source.GetStatus(token);
+
+    ValueTaskSourceStatus IValueTaskSource<long>.GetStatus(short token) => _source.GetStatus(token);
+
+    void IValueTaskSource<IdRange>.OnCompleted(
+        Action<object?> continuation,
+        object? state,
+        short token,
+        ValueTaskSourceOnCompletedFlags flags
+    ) => _source.OnCompleted(continuation, state, token, flags);
+
+    void IValueTaskSource<long>.OnCompleted(
+        Action<object?> continuation,
+        object? state,
+        short token,
+        ValueTaskSourceOnCompletedFlags flags
+    ) => _source.OnCompleted(continuation, state, token, flags);
+
+    private IdRange ConsumeResult(short token)
+    {
+        // Before its end the request is in its lane's window, and must not go back to the pool.
+        if (_source.GetStatus(token) == ValueTaskSourceStatus.Pending)
+        {
+            throw new InvalidOperationException(
+                "The ids are not there yet. Await the call, or wait for what its AsTask() gives."
+            );
+        }
+
+        try
+        {
+            return _source.GetResult(token);
+        }
+        finally
+        {
+            // A token that is being cancelled at this moment is done with this request when this returns.
+            _cancellationRegistration.Dispose();
+            Debug.Assert(_source.Version == token, "A result is taken once.");
+            if (_abandonedOutcome is null)
+            {
+                ReturnToPool();
+            }
+        }
+    }
+
+    private void ReturnToPool()
+    {
+        _source.Reset();
+        _cancellationRegistration = default;
+        CancellationToken = default;
+        IdempotencyKey = null;
+        Payload = null;
+        pool.Return(this);
+    }
+
+    private sealed record CancellationState(SessionStream Stream, PendingRequest Request)
+    {
+        public void Cancel() => Stream.Cancel(Request);
+    }
+}

@@ -1,0 +1,431 @@
+using Grpc.Core;
+using Ordo.Client.Connections;
+using Ordo.Protocol.V1;
+
+namespace Ordo.Client.Requests;
+
+/// <summary>The loop: connect, open the session, send again what waits, take answers, and over again.</summary>
+internal sealed partial class SessionStream
+{
+    private readonly Queue<(PendingRequest Request, IdRange Ids, Exception? Failure)> _completions = new();
+    private int _openSessionRetries;
+
+    /// <summary>
+    /// Runs the loop; when a fault of this library breaks it, who waits is told, and the next request starts it again.
+    /// </summary>
+    private async Task RunAsync()
+    {
+        var receiveTask = ReceiveLoopAsync();
+        await receiveTask.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!receiveTask.IsCompletedSuccessfully)
+        {
+            FailAllAfterFault(receiveTask.Exception?.InnerException);
+        }
+    }
+
+    private async Task ReceiveLoopAsync()
+    {
+        while (ShouldKeepRunning())
+        {
+            if (await _connections.TryGetConnectionAsync().ConfigureAwait(false) is not { } connection)
+            {
+                FailIfNoUsableMember();
+                continue;
+            }
+
+            try
+            {
+                await RunStreamAsync(connection).ConfigureAwait(false);
+            }
+            catch (Exception failure)
+                when (_closingToken.IsCancellationRequested
+                    && failure is MemberCallException or OperationCanceledException
+                )
+            {
+                return;
+            }
+            catch (MemberCallException failure)
+            {
+                _connections.ReportFailure(connection, failure.Message);
+            }
+            finally
+            {
+                OnStreamClosed();
+            }
+        }
+    }
+
+    private void FailAllAfterFault(Exception? fault)
+    {
+        List<(PendingRequest Request, Exception Failure)>? pending;
+        (PendingRequest Request, IdRange Ids, Exception? Failure)[] completed;
+        lock (_lock)
+        {
+            _isRunning = false; // The next request starts the loop again, which must not find what is told below.
+            completed = [.. _completions]; // Before the fault.
+            _completions.Clear();
+            pending = RemoveFailedLocked(
+                (_, request, _) =>
+                    request.UnresolvedAttempts == 0
+                        ? new OrdoUnavailableException(
+                            "The client failed before the request had left. Ask again, and report the inner exception.",
+                            fault
+                        )
+                        : new OrdoOutcomeUnknownException(
+                            $"The client failed while the request was under way: {request.PossibleEffectText}. Report the inner exception.",
+                            fault
+                        ),
+                now: 0
+            );
+        }
+
+        foreach (var (request, ids, failure) in completed)
+        {
+            Complete(request, ids, failure);
+        }
+
+        FailAll(pending);
+    }
+
+    /// <summary>Whether somebody waits; otherwise the loop has ended, and the next request starts it again.</summary>
+    private bool ShouldKeepRunning()
+    {
+        lock (_lock)
+        {
+            _isRunning = _window.Count > 0 && !_closed && !_closingToken.IsCancellationRequested;
+            return _isRunning;
+        }
+    }
+
+    /// <summary>Serves over one connection until its stream ends, mostly with a <see cref="MemberCallException"/>.</summary>
+    private async Task RunStreamAsync(MemberConnection connection)
+    {
+        if (_sessionId == 0 && !await OpenSessionAsync(connection).ConfigureAwait(false))
+        {
+            return;
+        }
+
+        using var call = connection.Channel.OpenStream(_closingToken);
+        OnStreamOpened(connection, call.RequestStream);
+        try
+        {
+            while (await call.ResponseStream.MoveNext(CancellationToken.None).ConfigureAwait(false))
+            {
+                if (!HandleReplyFrame(call.ResponseStream.Current, connection))
+                {
+                    return; // The session has ended, and nothing waits in it any more: a new one on a new stream.
+                }
+            }
+        }
+        catch (RpcException failure)
+        {
+            throw new MemberCallException(failure);
+        }
+        catch (ObjectDisposedException disposed)
+        {
+            // Somebody found the member broken, or this stream did.
+            throw new MemberCallException(StatusCode.Unavailable, "its connection was closed.", disposed);
+        }
+
+        throw new MemberCallException(StatusCode.Unavailable, "it ended the stream.");
+    }
+
+    /// <summary>
+    /// Opens the session; false when the member answers that it does not, and after a pause the loop comes again.
+    /// </summary>
+    /// <remarks>Such a connection is sound, and stays, so that nobody else's calls suffer.</remarks>
+    private async Task<bool> OpenSessionAsync(MemberConnection connection)
+    {
+        try
+        {
+            _sessionId = (
+                await connection
+                    .Channel.CallAsync(
+                        UnaryCallInvoker.OpenSessionRpc,
+                        new OpenSessionRequest(),
+                        _settings.StallTimeout,
+                        _closingToken
+                    )
+                    .ConfigureAwait(false)
+            ).SessionId;
+            _openSessionRetries = 0;
+            _connections.ReportSuccess(connection);
+            return true;
+        }
+        catch (MemberCallException failure) when (ProtocolMapper.ToRejection(failure) is { } rejection)
+        {
+            _connections.ReportSuccess(connection);
+            FailUnsentRequests(rejection);
+        }
+        catch (MemberCallException failure) when (failure.Reason.Length > 0)
+        {
+            _connections.ReportUnavailable(connection);
+            await Task.Delay(ComputeRetryDelay(_openSessionRetries++), _settings.Clock, _closingToken)
+                .ConfigureAwait(false);
+        }
+
+        return false;
+    }
+
+    private void OnStreamOpened(MemberConnection connection, IClientStreamWriter<NextFrame> stream)
+    {
+        bool startSendLoop;
+        lock (_lock)
+        {
+            _connection = connection;
+            _requestStream = stream;
+            _lastReplyAt = _settings.Clock.GetTimestamp();
+            _nextToSend = _window.LowestPendingNumber; // Everything that waits goes out again.
+            for (var number = _window.LowestPendingNumber; number < _window.NextNumber; number++)
+            {
+                if (_window.Find(number) is { RetryAt: > 0 } request)
+                {
+                    request.RetryAt = 0;
+                }
+            }
+
+            _scheduledRetryCount = 0;
+            _dueRetries.Clear();
+            startSendLoop = !_isSending;
+            _isSending = true;
+        }
+
+        if (startSendLoop)
+        {
+            StartSendLoop(runInline: true);
+        }
+    }
+
+    /// <summary>
+    /// Forgets the stream, and ends what was sent in a session that has ended: it cannot be asked for again.
+    /// </summary>
+    private void OnStreamClosed()
+    {
+        List<(PendingRequest Request, Exception Failure)>? failed = null;
+        lock (_lock)
+        {
+            _requestStream = null;
+            _connection = null;
+            if (_isSessionLost)
+            {
+                _isSessionLost = false;
+                _sessionId = 0;
+                failed = RemoveFailedLocked(
+                    static (_, request, _) =>
+                        request.UnresolvedAttempts > 0 ? CreateSessionEndedException(request) : null,
+                    now: 0
+                );
+            }
+        }
+
+        FailAll(failed);
+    }
+
+    /// <summary>
+    /// Takes the answers of one frame, and tells the callers; false when the stream is to end, for a new session.
+    /// </summary>
+    private bool HandleReplyFrame(NextReplyFrame frame, MemberConnection connection)
+    {
+        var isUnavailable = false;
+        bool keepStreamOpen;
+        lock (_lock)
+        {
+            _lastReplyAt = _settings.Clock.GetTimestamp();
+            foreach (var item in frame.Items)
+            {
+                if (_window.Find(item.Number) is { } request)
+                {
+                    HandleReply(request, item);
+                    isUnavailable |= request.RetryAt != 0;
+                }
+            }
+
+            _lastCompletionCount = _completions.Count;
+            keepStreamOpen = !_isSessionLost || HasRequestsInFlight();
+        }
+
+        if (_completions.Count > 0)
+        {
+            _connections.ReportSuccess(connection);
+        }
+        else if (isUnavailable)
+        {
+            _connections.ReportUnavailable(connection);
+        }
+
+        DrainCompletions();
+        return keepStreamOpen;
+    }
+
+    private void DrainCompletions()
+    {
+        while (_completions.TryDequeue(out var completion)) // Taken out before: a request that was told may be another caller's already.
+        {
+            Complete(completion.Request, completion.Ids, completion.Failure);
+        }
+    }
+
+    private static void Complete(PendingRequest request, in IdRange ids, Exception? failure)
+    {
+        if (failure is null)
+        {
+            request.SetResult(ids);
+        }
+        else
+        {
+            request.SetException(failure);
+        }
+    }
+
+    private void HandleReply(PendingRequest request, NextItemReply item)
+    {
+        switch ((StatusCode)item.Code)
+        {
+            case StatusCode.OK:
+                Remove(request);
+                _completions.Enqueue((request, ProtocolMapper.ToIdRange(item), null));
+                break;
+            case StatusCode.Unavailable:
+                request.UnresolvedAttempts--;
+                request.UnavailableReason = item.Detail;
+                ScheduleRetry(request);
+                break;
+            case StatusCode.InvalidArgument when request.Payload is not null: // All else that a member could refuse so was checked here.
+                request.UnresolvedAttempts--;
+                request.UnavailableReason ??=
+                    "A member runs a version that knows no topics. Update it, then they can be used.";
+                ScheduleRetry(request);
+                break;
+            case StatusCode.FailedPrecondition when item.Reason == ProtocolMapper.SessionNotFoundReason:
+                _isSessionLost = true;
+                request.UnresolvedAttempts--;
+                if (request.UnresolvedAttempts > 0)
+                {
+                    EnqueueFailure(request, CreateSessionEndedException(request));
+                }
+
+                break;
+            case StatusCode.FailedPrecondition when item.Reason == ProtocolMapper.ResponseDiscardedReason:
+                EnqueueFailure(
+                    request,
+                    new OrdoOutcomeUnknownException(
+                        $"The cluster no longer has the answer of the request: {request.PossibleEffectText}. Give requests a key to be able to ask again."
+                    )
+                );
+                break;
+            default:
+                HandleRejection(request, item);
+                break;
+        }
+    }
+
+    // A refusal that the cluster does not keep says only that this copy of the request was not done. While others may
+    // be under way, it is asked again with the same number, as it is when nothing is known.
+    private void HandleRejection(PendingRequest request, NextItemReply item)
+    {
+        if (ProtocolMapper.ToRejection((StatusCode)item.Code, item.Reason, item.Detail) is not { } rejection)
+        {
+            ScheduleRetry(request);
+        }
+        else if (ProtocolMapper.IsStoredInSession(rejection.ErrorCode) || --request.UnresolvedAttempts <= 0)
+        {
+            EnqueueFailure(request, rejection);
+        }
+        else
+        {
+            ScheduleRetry(request);
+        }
+    }
+
+    private void EnqueueFailure(PendingRequest request, Exception failure)
+    {
+        if (Remove(request))
+        {
+            _completions.Enqueue((request, default, failure));
+        }
+    }
+
+    private bool HasRequestsInFlight()
+    {
+        for (var number = _window.LowestPendingNumber; number < _window.NextNumber; number++)
+        {
+            if (_window.Find(number) is { UnresolvedAttempts: > 0, RetryAt: 0 })
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    private void ScheduleRetry(PendingRequest request)
+    {
+        if (request.RetryAt == 0)
+        {
+            _scheduledRetryCount++;
+        }
+
+        var delay = ComputeRetryDelay(request.RetryCount++);
+        request.RetryAt =
+            _settings.Clock.GetTimestamp() + (long)(delay.TotalSeconds * _settings.Clock.TimestampFrequency);
+    }
+
+    /// <summary>A random pause below a bound that doubles with each repeat before.</summary>
+    private TimeSpan ComputeRetryDelay(int retryCount)
+    {
+        var maxSeconds = Math.Min(
+            InitialRetryDelay.TotalSeconds * (1 << Math.Min(retryCount, 10)),
+            MaxRetryDelay.TotalSeconds
+        );
+        return TimeSpan.FromSeconds(maxSeconds * (0.5 + (_settings.Random.NextDouble() / 2)));
+    }
+
+    /// <summary>
+    /// Ends what waits when no member can be used any more; where only trust is missing, what was sent waits for it.
+    /// </summary>
+    private void FailIfNoUsableMember()
+    {
+        if (_connections.ClusterMismatchError is not { } clusterMismatch)
+        {
+            if (_connections.TrustError is { } trustError)
+            {
+                FailUnsentRequests(trustError);
+            }
+
+            return;
+        }
+
+        List<(PendingRequest Request, Exception Failure)>? failed;
+        lock (_lock)
+        {
+            failed = RemoveFailedLocked(
+                (_, request, _) =>
+                    request.UnresolvedAttempts == 0 ? clusterMismatch : CreateMembersLostException(request),
+                now: 0
+            );
+        }
+
+        FailAll(failed);
+    }
+
+    private void FailUnsentRequests(OrdoException error)
+    {
+        List<(PendingRequest Request, Exception Failure)>? failed;
+        lock (_lock)
+        {
+            failed = RemoveFailedLocked((_, request, _) => request.UnresolvedAttempts == 0 ? error : null, now: 0);
+        }
+
+        FailAll(failed);
+    }
+
+    private static OrdoOutcomeUnknownException CreateMembersLostException(PendingRequest request) =>
+        new(
+            $"No member of the cluster is left while the outcome of the request is not known: {request.PossibleEffectText}. Give requests a key to be able to ask again."
+        );
+
+    private static OrdoOutcomeUnknownException CreateSessionEndedException(PendingRequest request) =>
+        new(
+            $"The session of the request ended while its outcome was not known: {request.PossibleEffectText}. Give requests a key to be able to ask again."
+        );
+}

@@ -1,0 +1,176 @@
+using Grpc.Core;
+using Ordo.Client.Connections;
+using Ordo.Protocol.V1;
+
+namespace Ordo.Client.Requests;
+
+/// <summary>The pump.</summary>
+internal sealed partial class SessionStream
+{
+    // Behind the callers that are being told just now: what they ask next goes into the same frame.
+    void IThreadPoolWorkItem.Execute() => _ = SendLoopAsync();
+
+    private void StartSendLoop(bool runInline)
+    {
+        if (runInline) // A lone caller sends for itself, without waking another thread.
+        {
+            _ = SendLoopAsync();
+        }
+        else
+        {
+            ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+        }
+    }
+
+    /// <summary>
+    /// Sends until nothing is left to send. There is one pump at a time: who sets <see cref="_isSending"/> starts it.
+    /// </summary>
+    private async Task SendLoopAsync()
+    {
+        var faulted = true;
+        try
+        {
+            while (BuildNextFrame() is var (frame, stream))
+            {
+                try
+                {
+                    await stream.WriteAsync(frame).ConfigureAwait(false);
+                    OrdoClientTelemetry.RecordRetries(_retriesInFrame);
+                }
+                catch (Exception failure)
+                    when (failure
+                            is RpcException
+                                or OperationCanceledException
+                                or InvalidOperationException
+                                or IOException
+                                or HttpRequestException
+                    )
+                {
+                    if (!ShouldContinueSending(stream))
+                    {
+                        break;
+                    }
+                }
+            }
+
+            faulted = false;
+        }
+        finally
+        {
+            if (faulted)
+            {
+                OnSendLoopFaulted();
+            }
+        }
+    }
+
+    /// <summary>
+    /// Whether the next stream is there already, over which everything is sent again; the reader sees why one ended.
+    /// </summary>
+    private bool ShouldContinueSending(IClientStreamWriter<NextFrame> failedStream)
+    {
+        lock (_lock)
+        {
+            _isSending = _requestStream is not null && _requestStream != failedStream;
+            return _isSending;
+        }
+    }
+
+    /// <summary>
+    /// Makes the stream, whichever there is by now, give way to one that begins with everything that waits.
+    /// </summary>
+    /// <remarks>The pump broke by a fault of this library: what was in the frame may have left or not.</remarks>
+    private void OnSendLoopFaulted()
+    {
+        MemberConnection? connection;
+        lock (_lock)
+        {
+            _isSending = false;
+            connection = _connection;
+        }
+
+        if (connection is not null)
+        {
+            _connections.ReportFailure(connection, "the client failed to send to it.");
+        }
+    }
+
+    /// <summary>What is to be sent now; null when the pump has ended.</summary>
+    private (NextFrame Frame, IClientStreamWriter<NextFrame> Stream)? BuildNextFrame()
+    {
+        lock (_lock)
+        {
+            if (_requestStream is null || _isSessionLost)
+            {
+                _isSending = false;
+                return null;
+            }
+
+            _retriesInFrame = 0;
+            _frameBuilder.Reset(_sessionId, _window.LowestPendingNumber);
+            foreach (var request in _dueRetries)
+            {
+                if (
+                    ReferenceEquals(_window.Find(request.RequestNumber), request)
+                    && request.RetryAt != 0
+                    && _frameBuilder.HasCapacityFor(request)
+                )
+                {
+                    request.RetryAt = 0;
+                    _scheduledRetryCount--;
+                    AddToFrame(request);
+                }
+            }
+
+            _dueRetries.Clear();
+            for (; _nextToSend < _window.NextNumber; _nextToSend++)
+            {
+                if (_window.Find(_nextToSend) is { } request)
+                {
+                    if (!_frameBuilder.HasCapacityFor(request))
+                    {
+                        break; // The next frame takes it.
+                    }
+
+                    AddToFrame(request);
+                }
+            }
+
+            if (_frameBuilder.Frame.Items.Count > 0)
+            {
+                return (_frameBuilder.Frame, _requestStream);
+            }
+
+            _isSending = false;
+            return null;
+        }
+    }
+
+    private void AddToFrame(PendingRequest request)
+    {
+        _retriesInFrame += request.WasSent ? 1 : 0;
+        request.WasSent = true;
+        request.UnresolvedAttempts++;
+        _frameBuilder.Add(request);
+    }
+
+    /// <summary>Collects the requests whose pause is over. False when there are none.</summary>
+    private bool CollectDueRetries(long now)
+    {
+        if (_scheduledRetryCount == 0)
+        {
+            return false;
+        }
+
+        _dueRetries.Clear();
+        for (var number = _window.LowestPendingNumber; number < _window.NextNumber; number++)
+        {
+            if (_window.Find(number) is { RetryAt: > 0 } request && request.RetryAt <= now)
+            {
+                _dueRetries.Add(request);
+            }
+        }
+
+        return _dueRetries.Count > 0;
+    }
+}

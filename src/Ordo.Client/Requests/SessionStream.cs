@@ -1,0 +1,244 @@
+using Grpc.Core;
+using Ordo.Client.Connections;
+using Ordo.Protocol.V1;
+
+namespace Ordo.Client.Requests;
+
+/// <summary>One session and its stream: up to <see cref="RequestWindow.Size"/> callers at a time.</summary>
+/// <remarks>
+/// Callers put their requests into the window; one pump at a time sends what gathered while it sent the frame before,
+/// and a loop takes the answers. When the stream breaks, everything that waits is sent again over the next one with its
+/// number, and the cluster does each number once. Everything that is shared changes under one lock; callers are told
+/// outside it.
+/// </remarks>
+internal sealed partial class SessionStream : IThreadPoolWorkItem
+{
+    private static readonly TimeSpan InitialRetryDelay = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan MaxRetryDelay = TimeSpan.FromMilliseconds(250);
+
+    private readonly MemberConnectionManager _connections;
+    private readonly ClientSettings _settings;
+    private readonly Lock _lock = new();
+    private readonly RequestWindow _window = new();
+    private readonly RequestFrameBuilder _frameBuilder = new();
+    private readonly List<PendingRequest> _dueRetries = [];
+    private readonly CancellationToken _closingToken;
+    private IClientStreamWriter<NextFrame>? _requestStream;
+    private ulong _sessionId;
+    private ulong _nextToSend = 1;
+    private int _scheduledRetryCount;
+    private int _lastCompletionCount;
+    private int _retriesInFrame;
+    private long _lastReplyAt;
+    private bool _isSessionLost;
+    private bool _isSending;
+    private bool _isRunning;
+    private bool _closed;
+    private MemberConnection? _connection;
+    private Task _runTask = Task.CompletedTask;
+
+    public SessionStream(MemberConnectionManager connections, ClientSettings settings, CancellationToken closingToken)
+    {
+        _connections = connections;
+        _settings = settings;
+        _closingToken = closingToken;
+    }
+
+    /// <summary>The session, to end it; 0 when there is none.</summary>
+    public ulong SessionId => _sessionId;
+
+    public Task RunTask => _runTask;
+
+    public int PendingCount
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return _window.Count;
+            }
+        }
+    }
+
+    public bool IsIdle => PendingCount == 0;
+
+    /// <summary>Takes a request. False when the window is full, or the client is closed.</summary>
+    public bool TryAdd(PendingRequest request)
+    {
+        bool startSendLoop;
+        bool runInline;
+        lock (_lock)
+        {
+            if (_closed || !_window.HasCapacity)
+            {
+                return false;
+            }
+
+            _window.Add(request);
+            runInline = _window.Count == 1 && _lastCompletionCount <= 1; // The first of many who were told together is alone for a moment only.
+            if (_window.Count == 1)
+            {
+                _lastReplyAt = _settings.Clock.GetTimestamp();
+            }
+
+            if (!_isRunning)
+            {
+                _isRunning = true;
+                _runTask = DetachedContext.RunAsync(RunAsync);
+            }
+
+            startSendLoop = _requestStream is not null && !_isSending && !_isSessionLost;
+            _isSending |= startSendLoop;
+        }
+
+        if (startSendLoop)
+        {
+            StartSendLoop(runInline);
+        }
+
+        return true;
+    }
+
+    /// <summary>Ends the wait of a caller whose token was cancelled.</summary>
+    public void Cancel(PendingRequest request)
+    {
+        Exception exception;
+        lock (_lock)
+        {
+            if (!ReferenceEquals(_window.Find(request.RequestNumber), request))
+            {
+                return; // It has ended.
+            }
+
+            if (request.UnresolvedAttempts == 0)
+            {
+                Remove(request);
+                exception = new OperationCanceledException(
+                    "The wait was cancelled before the request had left: nothing was done.",
+                    request.CancellationToken
+                );
+            }
+            else
+            {
+                exception = request.Abandon();
+            }
+        }
+
+        request.CancelWait(exception);
+    }
+
+    /// <summary>
+    /// Ends requests whose time is over, sends again what is due, and leaves a member that does not answer.
+    /// </summary>
+    public void Tick(long now)
+    {
+        List<(PendingRequest Request, Exception Failure)>? failed = null;
+        MemberConnection? stalledConnection = null;
+        var startSendLoop = false;
+        lock (_lock)
+        {
+            if (_window.Count == 0)
+            {
+                return;
+            }
+
+            failed = RemoveFailedLocked(
+                static (stream, request, now) =>
+                    request.Deadline <= now ? stream.CreateTimeoutException(request) : null,
+                now
+            );
+            if (_requestStream is not null && _window.Count > 0)
+            {
+                stalledConnection =
+                    _settings.Clock.GetElapsedTime(_lastReplyAt, now) > _settings.StallTimeout ? _connection : null;
+                startSendLoop = CollectDueRetries(now) && !_isSending && !_isSessionLost;
+                _isSending |= startSendLoop;
+            }
+        }
+
+        FailAll(failed);
+        if (stalledConnection is not null)
+        {
+            _connections.ReportFailure(stalledConnection, "it leaves requests without an answer.");
+        }
+
+        if (startSendLoop)
+        {
+            StartSendLoop(runInline: false);
+        }
+    }
+
+    public void Close()
+    {
+        List<(PendingRequest Request, Exception Failure)>? failed;
+        lock (_lock)
+        {
+            _closed = true;
+            failed = RemoveFailedLocked(static (_, request, _) => CreateClosedException(request), now: 0);
+        }
+
+        FailAll(failed);
+    }
+
+    /// <summary>Takes those requests out of the window for which <paramref name="getFailure"/> has an exception.</summary>
+    private List<(PendingRequest Request, Exception Failure)>? RemoveFailedLocked(
+        Func<SessionStream, PendingRequest, long, Exception?> getFailure,
+        long now
+    )
+    {
+        List<(PendingRequest, Exception)>? failed = null;
+        for (var number = _window.LowestPendingNumber; number < _window.NextNumber; number++)
+        {
+            if (_window.Find(number) is { } request && getFailure(this, request, now) is { } failure && Remove(request))
+            {
+                (failed ??= []).Add((request, failure));
+            }
+        }
+
+        return failed;
+    }
+
+    private static OrdoException CreateClosedException(PendingRequest request) =>
+        request.UnresolvedAttempts == 0
+            ? new OrdoUnavailableException("The client was closed before the request had left.")
+            : new OrdoOutcomeUnknownException(
+                $"The client was closed while the request was under way: {request.PossibleEffectText}."
+            );
+
+    private static void FailAll(List<(PendingRequest Request, Exception Failure)>? failed)
+    {
+        foreach (var (request, failure) in failed ?? [])
+        {
+            request.SetException(failure);
+        }
+    }
+
+    private OrdoException CreateTimeoutException(PendingRequest request)
+    {
+        if (_connections.ClusterMismatchError is { } clusterMismatch && request.UnresolvedAttempts == 0)
+        {
+            return clusterMismatch;
+        }
+
+        var timeoutPhrase = $"within {_settings.Timeout.TotalSeconds:0.###} s";
+        return request.UnresolvedAttempts == 0
+            ? new OrdoUnavailableException(
+                $"No member took the request {timeoutPhrase}: none of it was done. Last: {request.UnavailableReason ?? _connections.LastFailure}"
+            )
+            : new OrdoOutcomeUnknownException(
+                request.IdempotencyKey is null
+                    ? $"The outcome was not seen {timeoutPhrase}: {request.PossibleEffectText}. Give requests a key to be able to ask again."
+                    : $"The outcome was not seen {timeoutPhrase}: {request.PossibleEffectText}. Ask again with the same key to learn it."
+            );
+    }
+
+    private bool Remove(PendingRequest request)
+    {
+        if (request.RetryAt != 0)
+        {
+            _scheduledRetryCount--;
+        }
+
+        return _window.Remove(request);
+    }
+}

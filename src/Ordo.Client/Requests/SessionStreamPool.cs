@@ -1,0 +1,145 @@
+using Ordo.Client.Connections;
+
+namespace Ordo.Client.Requests;
+
+/// <summary>The lanes of a client: one for up to 1 024 callers at a time, and another one when that is full.</summary>
+internal sealed class SessionStreamPool
+{
+    private const int MaxStreams = 64; // 65 536 requests under way: what a member lets wait at most.
+
+    /// <summary>How exactly time-outs and pauses are kept.</summary>
+    private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(20);
+
+    private readonly MemberConnectionManager _connections;
+    private readonly ClientSettings _settings;
+    private readonly CancellationToken _closingToken;
+    private readonly Lock _growLock = new();
+    private readonly ITimer _timer;
+    private volatile SessionStream[] _streams = [];
+    private int _isTimerRunning;
+
+    public SessionStreamPool(
+        MemberConnectionManager connections,
+        ClientSettings settings,
+        CancellationToken closingToken
+    )
+    {
+        _connections = connections;
+        _settings = settings;
+        _closingToken = closingToken;
+        _timer = DetachedContext.Run(() =>
+            settings.Clock.CreateTimer(
+                static pool => ((SessionStreamPool)pool!).Tick(),
+                this,
+                Timeout.InfiniteTimeSpan,
+                Timeout.InfiniteTimeSpan
+            )
+        );
+    }
+
+    public int RunningCount => _streams.Count(stream => !stream.RunTask.IsCompleted);
+
+    public int PendingCount => _streams.Sum(stream => stream.PendingCount);
+
+    /// <summary>Puts a request into a lane with room, or ends it when there is none.</summary>
+    public void Add(PendingRequest request)
+    {
+        if (AssignToStream(request, out var failure) is not { } stream)
+        {
+            request.SetException(failure!);
+            return;
+        }
+
+        request.RegisterCancellation(stream);
+        if (_isTimerRunning == 0 && Interlocked.Exchange(ref _isTimerRunning, 1) == 0)
+        {
+            _timer.Change(TickInterval, TickInterval);
+        }
+    }
+
+    /// <summary>Ends all requests; no lane takes another one.</summary>
+    public IReadOnlyList<SessionStream> Close()
+    {
+        _timer.Dispose();
+        lock (_growLock)
+        {
+            foreach (var stream in _streams)
+            {
+                stream.Close();
+            }
+
+            return _streams;
+        }
+    }
+
+    public async Task<IReadOnlyList<ulong>> CloseAsync()
+    {
+        var streams = Close();
+        await Task.WhenAll(streams.Select(stream => stream.RunTask)).ConfigureAwait(false);
+        return [.. streams.Select(stream => stream.SessionId)];
+    }
+
+    private SessionStream? AssignToStream(PendingRequest request, out Exception? failure)
+    {
+        failure = null;
+        var streams = _streams;
+        foreach (var stream in streams)
+        {
+            if (stream.TryAdd(request))
+            {
+                return stream;
+            }
+        }
+
+        lock (_growLock)
+        {
+            if (_closingToken.IsCancellationRequested)
+            {
+                failure = new ObjectDisposedException(typeof(OrdoClient).FullName);
+                return null;
+            }
+
+            if (_streams.Length > streams.Length && _streams[^1].TryAdd(request))
+            {
+                return _streams[^1];
+            }
+
+            if (_streams.Length == MaxStreams)
+            {
+                failure = new OrdoUnavailableException(
+                    $"{MaxStreams * RequestWindow.Size} requests of this client are under way. Wait for some of them first."
+                );
+                return null;
+            }
+
+            var stream = new SessionStream(_connections, _settings, _closingToken);
+            stream.TryAdd(request);
+            _streams = [.. _streams, stream];
+            return stream;
+        }
+    }
+
+    private void Tick()
+    {
+        var now = _settings.Clock.GetTimestamp();
+        var idle = true;
+        foreach (var stream in _streams)
+        {
+            stream.Tick(now);
+            idle &= stream.IsIdle;
+        }
+
+        if (!idle)
+        {
+            return;
+        }
+
+        // A request that comes between the look and this line starts the timer again, since it finds the mark gone.
+        _timer.Change(Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        Interlocked.Exchange(ref _isTimerRunning, 0);
+        if (_streams.Any(stream => !stream.IsIdle) && Interlocked.Exchange(ref _isTimerRunning, 1) == 0)
+        {
+            _timer.Change(TickInterval, TickInterval);
+        }
+    }
+}

@@ -1,0 +1,122 @@
+using System.Globalization;
+using Grpc.Core;
+using Ordo.Client.Connections;
+using Ordo.Client.Requests;
+using Ordo.Protocol.V1;
+
+namespace Ordo.Client;
+
+/// <summary>
+/// One reader's stream of messages: when it breaks, another one goes on at another member, behind the last message.
+/// </summary>
+internal sealed class TopicSubscription(OrdoClient client, string topic, TopicCursor from, bool waitForTopic)
+    : IDisposable
+{
+    private const string OffsetOutOfRangeReason = "history-gone";
+
+    private TopicCursor _cursor = from;
+    private MemberConnection? _connection;
+    private AsyncServerStreamingCall<MessageFrame>? _call;
+
+    /// <summary>The next messages, as soon as there are some.</summary>
+    public async Task<MessageFrame> ReadFrameAsync(CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            if (_call is null && !await TryOpenAsync(cancellationToken).ConfigureAwait(false))
+            {
+                continue;
+            }
+
+            try
+            {
+                if (await _call!.ResponseStream.MoveNext(CancellationToken.None).ConfigureAwait(false))
+                {
+                    var frame = _call.ResponseStream.Current;
+                    _cursor = new TopicCursor(frame.Messages[^1].Offset + 1, frame.TopicId);
+                    client.Connections.ReportSuccess(_connection!);
+                    return frame;
+                }
+
+                client.Connections.ReportFailure(_connection!, "it ended a stream of messages.");
+            }
+            catch (RpcException failure)
+            {
+                cancellationToken.ThrowIfCancellationRequested();
+                HandleFailure(new MemberCallException(failure), failure.Trailers);
+            }
+            catch (ObjectDisposedException)
+            {
+                // Somebody else found the member broken, or the client is closed.
+            }
+
+            Dispose();
+            await client
+                .Invoker.DelayBeforeRetryAsync(client.Invoker.DefaultDeadline, cancellationToken)
+                .ConfigureAwait(false);
+        }
+    }
+
+    public void Dispose()
+    {
+        _call?.Dispose();
+        _call = null;
+    }
+
+    /// <summary>Opens a stream. No outage ends the reading, once it has begun.</summary>
+    private async Task<bool> TryOpenAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            _connection = await client
+                .Invoker.ConnectAsync(client.Invoker.DefaultDeadline, cancellationToken)
+                .ConfigureAwait(false);
+        }
+        catch (OrdoUnavailableException failure) when (failure is not OrdoRejectedException)
+        {
+            return false;
+        }
+
+        try
+        {
+            _call = _connection?.Channel.Topics.Subscribe(
+                new SubscribeRequest
+                {
+                    Topic = topic,
+                    Next = _cursor.Offset,
+                    TopicId = _cursor.TopicId,
+                    WaitForTopic = waitForTopic,
+                },
+                cancellationToken: cancellationToken
+            );
+            return _call is not null;
+        }
+        catch (ObjectDisposedException)
+        {
+            return false; // The connection was closed a moment ago.
+        }
+    }
+
+    private void HandleFailure(MemberCallException failure, Metadata trailers)
+    {
+        if (failure.Reason == OffsetOutOfRangeReason)
+        {
+            var nextOffset = long.Parse(trailers.GetValue("ordo-next") ?? "0", CultureInfo.InvariantCulture);
+            var topicId = ulong.Parse(trailers.GetValue("ordo-topic") ?? "0", CultureInfo.InvariantCulture);
+            throw new OrdoOffsetOutOfRangeException(
+                long.Parse(trailers.GetValue("ordo-checkpoint") ?? "0", CultureInfo.InvariantCulture),
+                new TopicCursor(nextOffset, topicId),
+                failure.Message,
+                failure
+            );
+        }
+
+        if (ProtocolMapper.ToRejection(failure) is { } rejection)
+        {
+            throw rejection;
+        }
+
+        client.Invoker.RecordFailure(_connection!, failure, isCallerDeadline: false);
+    }
+}

@@ -1,0 +1,40 @@
+using System.CommandLine;
+
+namespace Ordo.CommandLine;
+
+/// <summary>
+/// Ties a child to its parent: the parent, or the system when it is gone, closes the child's standard input to end it.
+/// </summary>
+/// <remarks>A parent-death signal would depend on the thread that started the child.</remarks>
+public static class ParentWatcher
+{
+    private const string OptionName = "--until-input-ends";
+
+    /// <summary>What a parent adds to the words of a child.</summary>
+    public static string ChildArgument => OptionName;
+
+    /// <summary>The option of a verb that may be a child; no help text shows it.</summary>
+    public static Option<bool> CreateOption() => new(OptionName) { Hidden = true };
+
+    /// <summary>Cancelled when the standard input ends; never when that is not asked for.</summary>
+    public static CancellationToken Watch(bool isEnabled)
+    {
+        if (!isEnabled)
+        {
+            return CancellationToken.None;
+        }
+
+        var inputClosed = new CancellationTokenSource();
+        new Thread(() => ReadToEnd(inputClosed)) { IsBackground = true, Name = "ordo-parent" }.Start();
+        return inputClosed.Token;
+    }
+
+    private static void ReadToEnd(CancellationTokenSource inputClosed)
+    {
+        using var input = Console.OpenStandardInput();
+        Span<byte> ignored = stackalloc byte[64];
+        while (input.Read(ignored) > 0) { }
+
+        inputClosed.Cancel();
+    }
+}

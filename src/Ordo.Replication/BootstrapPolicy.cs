@@ -1,0 +1,228 @@
+using Ordo.Primitives;
+
+namespace Ordo.Replication;
+
+/// <summary>Decides when a member with an empty data directory may take part in bootstrapping a cluster.</summary>
+/// <remarks>
+/// <para>
+/// A member is ready once it has listened for the discovery period without finding an existing cluster. Members report
+/// this in their handshakes, so a cluster that lists the address of any one of them prevents the bootstrap.
+/// </para>
+/// <para>
+/// A cluster without a name needs all configured members to be ready, and the member with the lowest number creates it.
+/// A named cluster needs a quorum to be ready and all other members to be unreachable. The lowest ready member that may
+/// bootstrap creates it, and the others join. The first half of its ID is derived from the name and the member numbers,
+/// so that an empty directory recognizes it. The second half is random, so that two bootstraps never share an ID.
+/// </para>
+/// </remarks>
+internal sealed class BootstrapPolicy
+{
+    /// <summary>How many leading bytes of a named cluster's ID are the same for every bootstrap.</summary>
+    private const int NamePrefixBytes = 8;
+
+    private readonly IReadOnlyList<MemberId> _members;
+    private readonly DirectoryIdentity _emptyIdentity;
+    private readonly Guid _newClusterId;
+    private readonly bool _isSecure;
+    private readonly Dictionary<MemberId, Handshake> _readyPeers = [];
+    private readonly HashSet<MemberId> _unreachable = [];
+
+    /// <summary>The peers to which this member has sent a handshake since its last dial to them failed.</summary>
+    private readonly HashSet<MemberId> _contacted = [];
+    private readonly DirectoryIdentity? _namedIdentity;
+
+    /// <param name="members">The configured members, including this one.</param>
+    /// <param name="emptyIdentity">The identity of the empty data directory.</param>
+    /// <param name="newClusterId">A random ID, which is used if this member creates the cluster.</param>
+    /// <param name="name">The name of the cluster, or an empty string.</param>
+    /// <param name="isSecure">Whether the members of the new cluster require TLS.</param>
+    public BootstrapPolicy(
+        IReadOnlyList<MemberId> members,
+        DirectoryIdentity emptyIdentity,
+        Guid newClusterId,
+        string name,
+        bool isSecure
+    )
+    {
+        (_members, _emptyIdentity, _newClusterId, _isSecure) = (members, emptyIdentity, newClusterId, isSecure);
+
+        // A single member has no peers to wait for. A random ID distinguishes its cluster from every earlier one.
+        if (name.Length > 0 && members.Count > 1)
+        {
+            var namedIdentity = BootstrapMachine.CreateNamedIdentity(name, members, emptyIdentity.Member, isSecure);
+            byte[] id =
+            [
+                .. GetNamePrefix(namedIdentity.Configuration!.ClusterId),
+                .. newClusterId.ToByteArray(bigEndian: true)[NamePrefixBytes..],
+            ];
+            _namedIdentity = namedIdentity with
+            {
+                Configuration = namedIdentity.Configuration with { ClusterId = new Guid(id, bigEndian: true) },
+            };
+        }
+    }
+
+    /// <summary>The configured members that are not known to be ready.</summary>
+    public IEnumerable<MemberId> UnreadyMembers =>
+        _members.Where(member => member != _emptyIdentity.Member && !_readyPeers.ContainsKey(member));
+
+    /// <summary>Whether this member's named cluster has been in use, but no peer knows a leader now.</summary>
+    /// <remarks>
+    /// An empty directory must not join in this state. It could belong to a member that acknowledged commands and then
+    /// lost its data, while every peer that remembers this is down. Its vote would elect a peer that lacks those
+    /// commands. A leader that was elected without this member has all of them.
+    /// </remarks>
+    public bool IsWaitingForLeader =>
+        _readyPeers.Values.Any(peer => peer is { Configuration: not null, IsLogEmpty: false })
+        && !_readyPeers.Values.Any(peer => peer.HasLeader);
+
+    /// <summary>Whether the sender of a handshake belongs to an existing cluster that rules out a bootstrap.</summary>
+    /// <remarks>
+    /// A member may join its own named cluster late, but only once. If that cluster remembers or has replaced the
+    /// member, the member has lost its data.
+    /// </remarks>
+    public bool IsFromExistingCluster(Handshake handshake)
+    {
+        if (
+            handshake.Configuration is not { } configuration
+            || configuration.FindByDirectoryId(_emptyIdentity.DirectoryId) is not null
+        )
+        {
+            return false;
+        }
+
+        if (
+            _namedIdentity is null
+            || !GetNamePrefix(configuration.ClusterId)
+                .SequenceEqual(GetNamePrefix(_namedIdentity.Configuration!.ClusterId))
+        )
+        {
+            return true;
+        }
+
+        var remembersThisMember =
+            handshake.To.Value == _emptyIdentity.Member.Value && handshake.LastSeenIncarnation is { Incarnation: > 0 };
+        return remembersThisMember || configuration.FindByDirectoryId(_namedIdentity.DirectoryId) is null;
+    }
+
+    /// <summary>Records that this member sends a handshake, as a request or as a response.</summary>
+    /// <remarks>
+    /// The handshake may report this member as ready, and the peer may then create the cluster. From now on, this
+    /// member must not create one on the assumption that the peer is unreachable.
+    /// </remarks>
+    public void OnSendingHandshake(MemberId peer)
+    {
+        if (_members.Contains(peer.WithoutGeneration))
+        {
+            _unreachable.Remove(peer.WithoutGeneration);
+            _contacted.Add(peer.WithoutGeneration);
+        }
+    }
+
+    /// <summary>Records a handshake that is addressed to this member and is not from an existing cluster.</summary>
+    public void OnHandshake(Handshake handshake)
+    {
+        var peer = handshake.From.WithoutGeneration;
+        _unreachable.Remove(peer);
+        _readyPeers.Remove(peer);
+
+        // A peer that has not read its log yet cannot say whether it remembers this member.
+        var isUndecided = handshake.Configuration is null
+            ? handshake.IsDiscovering
+            : handshake.LastSeenIncarnation is null;
+        if (isUndecided || handshake.DiscoveredClusterId != Guid.Empty)
+        {
+            return;
+        }
+
+        _readyPeers[peer] = handshake;
+    }
+
+    /// <summary>Records a connection attempt that ended without a handshake.</summary>
+    /// <param name="peer">The configured member that was dialed.</param>
+    /// <param name="isReachable">Whether something accepted the connection. It may belong to a cluster.</param>
+    public void OnDialFailed(MemberId peer, bool isReachable)
+    {
+        if (isReachable)
+        {
+            _unreachable.Remove(peer);
+            _readyPeers.Remove(peer);
+            return;
+        }
+
+        // This attempt may have begun before the last handshake, when the peer was not running yet. Attempts do not
+        // overlap, so the next one decides.
+        if (_contacted.Remove(peer))
+        {
+            return;
+        }
+
+        _unreachable.Add(peer);
+        if (_namedIdentity is not null)
+        {
+            _readyPeers.Remove(peer); // No member waits for it to create the cluster.
+        }
+    }
+
+    /// <summary>Returns the identity of this member in the new cluster, or null if it has to wait.</summary>
+    /// <param name="isDiscovering">Whether this member's own discovery period is still running.</param>
+    public DirectoryIdentity? TryComplete(bool isDiscovering)
+    {
+        if (_namedIdentity is not null)
+        {
+            return TryCompleteNamed(_namedIdentity, isDiscovering);
+        }
+
+        if (
+            isDiscovering
+            || UnreadyMembers.Any()
+            || _emptyIdentity.Member.Value != _members.Min(member => member.Value)
+        )
+        {
+            return null;
+        }
+
+        var directoryIds = _members.ToDictionary(
+            member => member,
+            member => member == _emptyIdentity.Member ? _emptyIdentity.DirectoryId : _readyPeers[member].DirectoryId
+        );
+        return _emptyIdentity with
+        {
+            Configuration = ClusterConfiguration.CreateInitial(_newClusterId, directoryIds) with
+            {
+                IsSecure = _isSecure,
+            },
+            Origin = ClusterOrigin.Bootstrapped,
+        };
+    }
+
+    private static byte[] GetNamePrefix(Guid clusterId) => clusterId.ToByteArray(bigEndian: true)[..NamePrefixBytes];
+
+    private DirectoryIdentity? TryCompleteNamed(DirectoryIdentity namedIdentity, bool isDiscovering)
+    {
+        var existing = _readyPeers
+            .Values.Where(peer => peer.Configuration is not null)
+            .OrderByDescending(peer => peer.HasLeader)
+            .ThenBy(peer => peer.Origin.CreatedAtUnixMs)
+            .ThenByDescending(peer => peer.Configuration!.Version)
+            .FirstOrDefault();
+        var hasQuorum = 2 * UnreadyMembers.Count() < _members.Count;
+        var mayStart = !isDiscovering && hasQuorum && UnreadyMembers.All(_unreachable.Contains);
+        if (existing is not null)
+        {
+            // With a leader the bootstrap is over, and this member joins late.
+            return existing.HasLeader || (mayStart && !IsWaitingForLeader)
+                ? namedIdentity with
+                {
+                    Configuration = existing.Configuration,
+                    Origin = existing.Origin,
+                }
+                : null;
+        }
+
+        var isLowest = !_readyPeers.Values.Any(peer =>
+            peer.MayBootstrap && peer.From.Value < _emptyIdentity.Member.Value
+        );
+        return mayStart && isLowest ? namedIdentity : null;
+    }
+}

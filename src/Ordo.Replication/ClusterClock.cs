@@ -1,0 +1,163 @@
+using Ordo.Primitives;
+using Ordo.Raft;
+
+namespace Ordo.Replication;
+
+/// <summary>The age of the cluster in milliseconds, by which keys and sessions end (PROMISES 4).</summary>
+/// <remarks>Each member has a belief of the age, which grows with its monotonic clock and which it tells with its
+/// status. The leader orders what a majority believes to be reached: one clock, wrong by any amount, changes nothing. A
+/// belief starts from the last note and the wall clock; from the first word of a leader on it is the leader's, so that
+/// a start with a wrong clock leaves nothing behind. A new cluster's age is its wall clocks' unix time: people can read
+/// times of expiry, and nothing depends on that. Where a member may come late, a new one cannot know whether the
+/// cluster has an age: it says none, and the first leader's clock begins.</remarks>
+internal sealed class ClusterClock
+{
+    /// <summary>
+    /// How long a new leader waits for everybody's word when all beliefs rest on wall clocks alone: a short election.
+    /// </summary>
+    private static readonly TimeSpan ReportTimeout = TimeSpan.FromMilliseconds(300);
+    private const long CheckpointIntervalMs = 1000;
+
+    private readonly MemberId _self;
+    private readonly bool _isNamedCluster;
+    private readonly Dictionary<MemberId, ClusterTimeReport> _reports = [];
+    private ClusterTimeCheckpoint _checkpoint;
+    private long _baseTimeMs;
+    private Instant _baseInstant;
+    private Instant _leaderSince = Instant.DistantFuture;
+    private bool _isConfirmed;
+    private bool _isSynchronized;
+    private bool _hasNewReport;
+
+    /// <summary>Starts with what the member noted in its last life; the default when it noted nothing.</summary>
+    public ClusterClock(MemberId self, ClusterTimeCheckpoint checkpoint, StepTime start, bool isNamedCluster = false)
+    {
+        _self = self;
+        _checkpoint = checkpoint;
+        _isNamedCluster = isNamedCluster;
+        _baseInstant = start.ClusterClockInstant;
+        _baseTimeMs =
+            checkpoint.ClusterTimeMs == 0
+                ? start.UnixMs
+                : checkpoint.ClusterTimeMs + Math.Max(0, start.UnixMs - checkpoint.UnixMs);
+    }
+
+    /// <summary>While this member leads: the age that a majority has reached; 0 until that is settled.</summary>
+    public long QuorumTimeMs { get; private set; }
+
+    /// <summary>Somebody else leads, or in another term: everybody is heard anew.</summary>
+    public void OnLeaderChanged()
+    {
+        QuorumTimeMs = 0;
+        _isSynchronized = false;
+        _leaderSince = Instant.DistantFuture;
+        _reports.Clear();
+    }
+
+    public ClusterTimeReport CreateReport(StepTime time, bool isLeader) =>
+        isLeader ? new ClusterTimeReport(QuorumTimeMs, _isSynchronized) : CreateLocalReport(time);
+
+    /// <summary>
+    /// Takes what another member tells; the first word of a leader that has settled the age is taken over.
+    /// </summary>
+    public void HandleReport(MemberId from, ClusterTimeReport report, bool isFromLeader, StepTime time)
+    {
+        _hasNewReport = true;
+        if (report.IsConfirmed || !_isSynchronized)
+        {
+            _reports[from] = report;
+        }
+
+        if (isFromLeader && !_isSynchronized && report.IsConfirmed)
+        {
+            Synchronize(report.ClusterTimeMs, time);
+        }
+    }
+
+    /// <summary>
+    /// Looks how far a majority is. This member leads and has applied what earlier leaders ordered, up to an age.
+    /// </summary>
+    public void UpdateQuorumTime(long appliedTimeMs, VoterSet voters, StepTime time)
+    {
+        if (_isSynchronized && !_hasNewReport && voters.Count > 1)
+        {
+            return; // How far a majority is depends on what others say.
+        }
+
+        _hasNewReport = false;
+        _leaderSince = Instant.Min(_leaderSince, time.Now);
+        _reports[_self] = CreateLocalReport(time);
+        var reports = new ClusterTimeReport[voters.Count];
+        var times = new long[voters.Count];
+        for (var index = 0; index < reports.Length; index++)
+        {
+            reports[index] = _reports.GetValueOrDefault(voters[index]);
+            times[index] = reports[index].ClusterTimeMs;
+        }
+
+        var quorumTimeMs = voters.ComputeQuorumIndex(times);
+        var isWaiting = time.Now - _leaderSince < ReportTimeout;
+        if (_isNamedCluster && !_isSynchronized && quorumTimeMs == 0 && (appliedTimeMs == 0 || !isWaiting))
+        {
+            // New members have no word. Without any age nothing is there that could end; else things live longer by the
+            // time since.
+            (quorumTimeMs, isWaiting) = (appliedTimeMs == 0 ? EstimateTimeMs(time) : appliedTimeMs, false);
+        }
+
+        if (
+            !_isSynchronized
+            && quorumTimeMs > 0
+            && (
+                !isWaiting
+                || reports.Count(report => report.IsConfirmed) >= voters.QuorumSize
+                || reports.All(report => report.ClusterTimeMs > 0)
+            )
+        )
+        {
+            quorumTimeMs = Math.Max(quorumTimeMs, appliedTimeMs);
+            Synchronize(quorumTimeMs, time);
+            _reports.Clear(); // From now on only words count that rest on a leader's.
+        }
+
+        QuorumTimeMs = _isSynchronized ? Math.Max(QuorumTimeMs, quorumTimeMs) : 0;
+    }
+
+    /// <summary>
+    /// What to write with the next record: what a leader has confirmed, and not anew within a second.
+    /// </summary>
+    public ClusterTimeCheckpoint UpdateCheckpoint(StepTime time)
+    {
+        var clusterTimeMs = EstimateTimeMs(time);
+        if (_isConfirmed && clusterTimeMs - _checkpoint.ClusterTimeMs is < 0 or >= CheckpointIntervalMs)
+        {
+            _checkpoint = new ClusterTimeCheckpoint(clusterTimeMs, time.UnixMs);
+        }
+
+        return _checkpoint;
+    }
+
+    private ClusterTimeReport CreateLocalReport(StepTime time) =>
+        new(
+            _isNamedCluster && !_isConfirmed && _checkpoint.ClusterTimeMs == 0 ? 0 : EstimateTimeMs(time),
+            _isConfirmed
+        );
+
+    private long EstimateTimeMs(StepTime time) =>
+        _baseTimeMs + (long)(time.ClusterClockInstant - _baseInstant).TotalMilliseconds;
+
+    private void Synchronize(long clusterTimeMs, StepTime time) =>
+        (_baseTimeMs, _baseInstant, _isSynchronized, _isConfirmed) = (
+            clusterTimeMs,
+            time.ClusterClockInstant,
+            true,
+            true
+        );
+}
+
+/// <summary>
+/// What a member says of the cluster's age, and whether a leader has confirmed it since the member started.
+/// </summary>
+public readonly record struct ClusterTimeReport(long ClusterTimeMs, bool IsConfirmed);
+
+/// <summary>The cluster's age, and what this member's wall clock showed at that moment.</summary>
+public readonly record struct ClusterTimeCheckpoint(long ClusterTimeMs, long UnixMs);

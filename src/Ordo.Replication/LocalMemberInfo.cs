@@ -1,0 +1,50 @@
+using Ordo.Primitives;
+using Ordo.Raft;
+using Ordo.StateMachine;
+
+namespace Ordo.Replication;
+
+/// <summary>
+/// The monotonic instant of a turn, and the wall clock, which tells how long a member did not run (PROMISES 4).
+/// </summary>
+public readonly record struct StepTime(Instant Now, long UnixMs)
+{
+    /// <summary>The instant by which the cluster gets older: the same, but where a test moves it by hand.</summary>
+    public Instant ClusterClockInstant { get; init; } = Now;
+}
+
+/// <summary>What a member shows of itself: a copy, taken after a turn.</summary>
+public sealed record LocalMemberInfo
+{
+    public required MemberId Self { get; init; }
+    public required Term Term { get; init; }
+    public required ConsensusRole Role { get; init; }
+    public required MemberId Leader { get; init; }
+
+    public required LogIndex LastIndex { get; init; }
+    public required LogIndex FlushedIndex { get; init; }
+    public required LogIndex CommitIndex { get; init; }
+    public required LogIndex AppliedIndex { get; init; }
+
+    public required ulong Position { get; init; }
+    public required StateHash Hash { get; init; }
+
+    public required int PendingCommandCount { get; init; }
+    public required int SequenceCount { get; init; }
+    public required int IdempotencyKeyCount { get; init; }
+    public required int RegisteredNumberCount { get; init; }
+
+    public required int TopicCount { get; init; }
+    public required long TopicBytes { get; init; }
+
+    public required bool HasFreeSpace { get; init; }
+
+    /// <summary>How many ids this member's state has given since the member started.</summary>
+    public required long IssuedIdCount { get; init; }
+
+    /// <summary>Who belongs to the cluster, as far as applied here.</summary>
+    public required ClusterConfiguration Configuration { get; init; }
+
+    /// <summary>The others, as they last told, and when.</summary>
+    public required IReadOnlyDictionary<MemberId, (MemberStatus Status, Instant ReceivedAt)> PeerStatuses { get; init; }
+}

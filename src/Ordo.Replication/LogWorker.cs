@@ -1,0 +1,152 @@
+using Ordo.Raft;
+
+namespace Ordo.Replication;
+
+/// <summary>Something to be done to a member's log.</summary>
+/// <param name="ReleaseUpTo">
+/// The last entry of a durable snapshot, up to which segments may go; 0 when there is none.
+/// </param>
+public readonly record struct LogJob(LogRecord? Record, LogIndex ReleaseUpTo);
+
+/// <summary>What the owner of <see cref="LogWorker"/> does next.</summary>
+public enum LogWorkerAction
+{
+    /// <summary>Take the jobs that came meanwhile, and step again.</summary>
+    Continue,
+
+    /// <summary>A record is written: call <see cref="LogWorker.Flush"/>.</summary>
+    Flush,
+
+    /// <summary>Step again after <see cref="LogWorker.WaitTime"/>, or as soon as a job comes.</summary>
+    Wait,
+}
+
+/// <summary>In which order the work on a member's log is done. It has no thread and no clock.</summary>
+/// <remarks>On a full disk a record is kept and tried again: nothing is lost, and nothing is acknowledged.</remarks>
+public sealed class LogWorker(MemberStorage storage, Action<MemberInput> report)
+{
+    private static readonly TimeSpan FreeSpacePollInterval = TimeSpan.FromMilliseconds(250); // How often a full disk is looked at again.
+    private static readonly TimeSpan IdleSealDelay = TimeSpan.FromSeconds(1); // How long the log is idle before its newest record is sealed.
+
+    private LogRecord? _pendingRecord;
+    private bool _isWritten;
+    private LogIndex _releaseUpTo;
+    private bool _isReleasePending;
+    private bool _reportedDiskFull;
+    private bool _wasIdle;
+    private bool _isSealed;
+
+    /// <summary>
+    /// How long to rest when a step says so; <see cref="Timeout.InfiniteTimeSpan"/>: until a job comes.
+    /// </summary>
+    public TimeSpan WaitTime { get; private set; } = FreeSpacePollInterval;
+
+    /// <summary>Whether a record waits for room on the disk.</summary>
+    public bool IsBlocked { get; private set; }
+
+    public void AddJob(in LogJob job)
+    {
+        _wasIdle = false;
+        _releaseUpTo = LogIndex.Max(_releaseUpTo, job.ReleaseUpTo);
+        _isReleasePending |= job.Record is null;
+        if (job.Record is { } record)
+        {
+            _pendingRecord = _pendingRecord is null
+                ? record
+                : throw new MemberInvariantException("A record was given to the log while another one is under way.");
+        }
+    }
+
+    /// <summary>Does the most urgent piece of work, and says what comes next.</summary>
+    public LogWorkerAction Step()
+    {
+        if (_isReleasePending && !_isWritten)
+        {
+            storage.ReleaseUpTo(_releaseUpTo); // First of all: it may be the room that a record waits for.
+            _isReleasePending = _isSealed = false;
+            return LogWorkerAction.Continue;
+        }
+
+        if (_pendingRecord is { } record)
+        {
+            return _isWritten ? LogWorkerAction.Flush : Write(record);
+        }
+
+        if (!storage.PreallocateSpareSegment())
+        {
+            return LogWorkerAction.Continue;
+        }
+
+        ReportFreeSpace();
+        return WaitOrSeal();
+    }
+
+    /// <summary>Makes the record that was written durable, reports it and gives it back.</summary>
+    public LogRecord Flush()
+    {
+        storage.Flush();
+        var flushed = _pendingRecord!;
+        (_pendingRecord, _isWritten) = (null, false);
+        _reportedDiskFull = !storage.HasFreeSpace;
+        report(new PersistedInput(flushed.Batch.PersistId, storage.FlushedRecord, storage.HasFreeSpace));
+        return flushed;
+    }
+
+    /// <summary>
+    /// Does what was given, unless there is no room for it (it was not acknowledged), and seals the newest record.
+    /// </summary>
+    public void Drain()
+    {
+        while (
+            (_pendingRecord is not null || _isReleasePending) && Step() is var action && action != LogWorkerAction.Wait
+        )
+        {
+            if (action == LogWorkerAction.Flush)
+            {
+                Flush();
+            }
+        }
+
+        storage.Seal();
+    }
+
+    private LogWorkerAction Write(LogRecord record)
+    {
+        IsBlocked = !storage.TryWrite(record);
+        if (IsBlocked)
+        {
+            ReportFreeSpace();
+            WaitTime = FreeSpacePollInterval;
+            return LogWorkerAction.Wait;
+        }
+
+        _isWritten = true;
+        _isSealed = false;
+        return LogWorkerAction.Flush;
+    }
+
+    private LogWorkerAction WaitOrSeal()
+    {
+        if (_wasIdle && !_isSealed)
+        {
+            storage.Seal();
+            _isSealed = true;
+        }
+
+        _wasIdle = true;
+        WaitTime =
+            !storage.HasFreeSpace ? FreeSpacePollInterval
+            : _isSealed ? Timeout.InfiniteTimeSpan
+            : IdleSealDelay;
+        return LogWorkerAction.Wait;
+    }
+
+    private void ReportFreeSpace()
+    {
+        if (_reportedDiskFull == storage.HasFreeSpace)
+        {
+            _reportedDiskFull = !storage.HasFreeSpace;
+            report(new FreeSpaceInput(storage.HasFreeSpace));
+        }
+    }
+}

@@ -1,0 +1,32 @@
+using Ordo.Raft;
+
+namespace Ordo.Replication;
+
+/// <summary>Where a member stands after a turn, in plain numbers. A value, so that each turn can leave one.</summary>
+/// <param name="LeaderId">The member that leads; 0 while none is known.</param>
+/// <param name="LeaderChanges">How many leaders this member has followed or been.</param>
+/// <param name="IssuedIdCount">
+/// Ids of the whole cluster, as this member has applied them since it started; messages alike.
+/// </param>
+/// <param name="QuotaUsedFraction">The used fraction of the quota that is closest to its limit.</param>
+public readonly record struct MemberStats(
+    ConsensusRole Role,
+    int LeaderId,
+    long LeaderChanges,
+    long Term,
+    long LastIndex,
+    long FlushedIndex,
+    long CommitIndex,
+    long AppliedIndex,
+    long Position,
+    int PendingCommandCount,
+    int SequenceCount,
+    int IdempotencyKeyCount,
+    int RegisteredNumberCount,
+    int TopicCount,
+    long TopicBytes,
+    long IssuedIdCount,
+    long PublishedMessageCount,
+    bool HasFreeSpace,
+    double QuotaUsedFraction = 0
+);

@@ -1,0 +1,401 @@
+using Ordo.Primitives;
+using Ordo.StateMachine;
+
+namespace Ordo.Replication;
+
+/// <summary>What somebody wants changed about who takes part.</summary>
+/// <param name="Member">The number of the member that is meant.</param>
+public abstract record MembershipChange(int Member)
+{
+    /// <summary>
+    /// A member that has just been started joins, with a vote once it has caught up, or as a learner for good.
+    /// </summary>
+    public sealed record Add(Handshake NewMember, bool IsLearner) : MembershipChange(NewMember.From.Value);
+
+    /// <summary>A learner gets a vote.</summary>
+    public sealed record Promote(int Member) : MembershipChange(Member);
+
+    /// <summary>The cluster goes on without a member.</summary>
+    public sealed record Remove(int Member) : MembershipChange(Member);
+
+    /// <summary>The directory of a member is lost: it is awaited with a new one.</summary>
+    public sealed record Replace(int Member) : MembershipChange(Member);
+}
+
+/// <summary>
+/// The roster in force, and what a leader does about it: one step at a time, each a roster that is ordered (thesis §4).
+/// </summary>
+/// <remarks>A member that is to vote comes by steps: awaited, learner, voter. Each stands in the roster, so that
+/// whoever leads then goes on with the next. The vote of a lost directory is gone for good before the new one takes
+/// part: no two with one number count.</remarks>
+/// <param name="isSecure">Whether this member speaks TLS to others.</param>
+internal sealed class MembershipManager(MemberId self, ClusterConfiguration configuration, bool isSecure)
+{
+    /// <summary>
+    /// How long a word of somebody says that it is there: members tell how they stand twice a second.
+    /// </summary>
+    private static readonly TimeSpan LivenessTimeout = TimeSpan.FromSeconds(2);
+
+    private const string ChangeInProgressMessage =
+        "Another change of the members is under way. See 'ordo cluster status', and ask again when it is done.";
+    private const string LeaderChangedMessage =
+        "Another member leads now, and may or may not have made the change. See 'ordo cluster status'.";
+
+    private readonly Dictionary<int, (Handshake Handshake, Instant ReceivedAt)> _handshakes = [];
+    private readonly Dictionary<MemberId, Instant> _lastSeenAt = [];
+    private readonly Dictionary<MemberId, int> _featureLevels = [];
+    private ICommandCallback? _callback;
+    private long _proposedVersion; // The version of the last roster that this leader put into the log.
+
+    /// <summary>The newest one that is ordered and applied here.</summary>
+    public ClusterConfiguration Configuration { get; private set; } = configuration;
+
+    private bool IsChangeInProgress => _proposedVersion > Configuration.Version;
+
+    public void OnHandshake(Handshake handshake, Instant now)
+    {
+        _handshakes[handshake.From.Value] = (handshake, now);
+        if (handshake.Configuration is not null)
+        {
+            _featureLevels[handshake.From] = handshake.MaxFeatureLevel;
+        }
+    }
+
+    public void RecordActivity(MemberId member, Instant now) => _lastSeenAt[member] = now;
+
+    /// <summary>A member's connection is closed: most likely its process has ended.</summary>
+    public void OnPeerDisconnected(MemberId member) => _lastSeenAt.Remove(member);
+
+    /// <summary>The members besides this one that do not know a feature level, or have not been seen.</summary>
+    public IEnumerable<(MemberId Member, bool IsSeen)> GetMembersBelowFeatureLevel(int level, int assumedLevel = 0) =>
+        Configuration
+            .Members.Where(entry =>
+                !entry.IsWaitingToJoin
+                && entry.Id != self
+                && _featureLevels.GetValueOrDefault(entry.Id, assumedLevel) < level
+            )
+            .Select(entry => (entry.Id, _featureLevels.ContainsKey(entry.Id)));
+
+    /// <summary>Somebody asks for a change, and hears when it is in force, or why it cannot be.</summary>
+    public void HandleChangeRequest(
+        MembershipChangeInput request,
+        ReplicatedLog log,
+        int level,
+        Instant now,
+        MemberEffects effects
+    )
+    {
+        if (!log.IsReadyLeader)
+        {
+            effects.CommandFailures.Add(
+                (
+                    request.Callback,
+                    new Failure(
+                        FailureKind.Unavailable,
+                        log.Raft.Leader is { IsNone: false } leader && leader != self
+                            ? leader == BootstrapMachine.ExternalBackendId
+                                ? "Something else orders for this cluster: members come and go by the list in each one's ordo.json."
+                                : $"Member {leader} leads, and this one does not. Send the request there."
+                            : "No leader is ready: a majority of those who vote must run. See 'ordo cluster status'."
+                    )
+                )
+            );
+            return;
+        }
+
+        var (next, error) = IsChangeInProgress
+            ? (null, ChangeInProgressMessage)
+            : PlanChange(request.Change, log, level, now);
+        error ??= next is null ? null : ValidateConfiguration(next, level, now);
+        if (error is not null)
+        {
+            effects.CommandFailures.Add((request.Callback, new Failure(FailureKind.Rejected, error)));
+        }
+        else if (next is null)
+        {
+            effects.Results.Add((request.Callback, CommandResult.FromStatus(CommandStatus.Ok))); // It is so already.
+        }
+        else if (TryPropose(next, log))
+        {
+            _callback = request.Callback;
+        }
+        else
+        {
+            effects.CommandFailures.Add(
+                (
+                    request.Callback,
+                    new Failure(FailureKind.Unavailable, "The leader takes nothing at the moment. Retry.")
+                )
+            );
+        }
+    }
+
+    /// <summary>The leader takes the next step towards what is wanted, if there is one.</summary>
+    public void ProposeAutomaticChange(ReplicatedLog log, int level, Instant now)
+    {
+        if (log.IsReadyLeader && !IsChangeInProgress && FindAutomaticChange(log, level, now) is { } next)
+        {
+            TryPropose(next, log);
+        }
+    }
+
+    /// <summary>A roster is ordered: it is in force.</summary>
+    public void OnConfigurationApplied(ClusterConfiguration configuration, MemberEffects effects)
+    {
+        Configuration = configuration;
+        effects.NewConfiguration = configuration;
+        if (_callback is { } callback && !IsChangeInProgress)
+        {
+            effects.Results.Add((callback, CommandResult.FromStatus(CommandStatus.Ok)));
+            _callback = null;
+        }
+    }
+
+    /// <summary>Somebody else leads, or in another term: what this member was asked for may happen or not.</summary>
+    public void OnLeaderChanged(MemberEffects effects)
+    {
+        _proposedVersion = 0;
+        if (_callback is { } callback)
+        {
+            effects.CommandFailures.Add((callback, new Failure(FailureKind.OutcomeUnknown, LeaderChangedMessage)));
+            _callback = null;
+        }
+    }
+
+    private bool TryPropose(ClusterConfiguration next, ReplicatedLog log)
+    {
+        var isProposed = log.TryProposeConfiguration(next);
+        _proposedVersion = isProposed ? next.Version : _proposedVersion;
+        return isProposed;
+    }
+
+    private ClusterConfiguration? FindAutomaticChange(ReplicatedLog log, int level, Instant now)
+    {
+        foreach (var entry in Configuration.Members)
+        {
+            var handshake =
+                _handshakes.TryGetValue(entry.Id.Value, out var last) && now - last.ReceivedAt < LivenessTimeout
+                    ? last.Handshake
+                    : null;
+            if (
+                handshake is { IsCorrupt: true }
+                && handshake.DirectoryId == entry.DirectoryId
+                && PlanReplace(entry) is var replaced
+                && CanReplaceAutomatically(replaced, log, level, now)
+            )
+            {
+                return replaced;
+            }
+
+            if (
+                entry.IsWaitingToJoin
+                && handshake is { Configuration: null, MaxFeatureLevel: >= FeatureLevel.MembershipChanges }
+                && handshake.MaxFeatureLevel >= level
+            )
+            {
+                return Configuration.WithMember(
+                    WithAdvertisedAddresses(handshake, entry with { DirectoryId = handshake.DirectoryId })
+                );
+            }
+
+            if (
+                entry is { IsWaitingToJoin: false, IsVoter: false, ShouldBeVoter: true }
+                && log.Raft.HasCaughtUp(entry.Id)
+                && Configuration.WithMember(entry with { IsVoter = true }) is var next
+                && ValidateQuorum(next, now) is null
+            )
+            {
+                return next;
+            }
+        }
+
+        // Once everybody speaks TLS, nobody needs to take anything else.
+        return
+            !Configuration.IsSecure
+            && isSecure
+            && Configuration.Members.All(entry =>
+                entry.Id == self
+                || (
+                    _handshakes.TryGetValue(entry.Id.Value, out var last)
+                    && last.Handshake is { IsSecure: true } lastHandshake
+                    && lastHandshake.DirectoryId == entry.DirectoryId
+                )
+            )
+            ? Configuration with
+            {
+                IsSecure = true,
+                Version = Configuration.Version + 1,
+            }
+            : null;
+    }
+
+    /// <summary>
+    /// Whether nobody has to decide: all others are what they are to be, and a majority of them has everything.
+    /// </summary>
+    /// <remarks>
+    /// One member after the other, so that what was acknowledged is never on fewer disks than a majority needs.
+    /// </remarks>
+    private bool CanReplaceAutomatically(ClusterConfiguration replaced, ReplicatedLog log, int level, Instant now) =>
+        Configuration.Members.All(entry => !entry.IsWaitingToJoin && entry.IsVoter == entry.ShouldBeVoter)
+        && 2 * replaced.Membership.Voters.Count(voter => voter == self || log.Raft.HasCaughtUp(voter))
+            > replaced.Membership.Voters.Count
+        && ValidateConfiguration(replaced, level, now) is null;
+
+    /// <summary>The roster without the directory of a member, for which another one is awaited.</summary>
+    private ClusterConfiguration PlanReplace(MemberEntry entry) =>
+        Configuration.WithMember(
+            entry with
+            {
+                Id = CreateNextGenerationId(entry.Id.Value),
+                DirectoryId = Guid.Empty,
+                IsVoter = false,
+            }
+        );
+
+    /// <summary>The seat with the addresses that its member tells.</summary>
+    private static MemberEntry WithAdvertisedAddresses(Handshake handshake, MemberEntry entry) =>
+        handshake.PeerAddress.Length == 0
+            ? entry
+            : entry with
+            {
+                PeerAddress = handshake.PeerAddress,
+                ApiAddress = handshake.ApiAddress,
+            };
+
+    /// <summary>
+    /// The roster that a change makes, or null when it is so already; or one line that says why it cannot be.
+    /// </summary>
+    private (ClusterConfiguration? PlanChange, string? Error) PlanChange(
+        MembershipChange change,
+        ReplicatedLog log,
+        int level,
+        Instant now
+    )
+    {
+        if (change is MembershipChange.Add add)
+        {
+            return PlanAdd(add.NewMember, add.IsLearner, level);
+        }
+
+        var number = change.Member;
+        if (Configuration[number] is not { } entry)
+        {
+            return (
+                null,
+                $"There is no member {number}; the cluster has {string.Join(", ", Configuration.Members.Select(other => other.Id))}."
+            );
+        }
+
+        return change switch
+        {
+            MembershipChange.Promote when entry.ShouldBeVoter => (null, null),
+            MembershipChange.Promote when !log.Raft.HasCaughtUp(entry.Id) => (
+                null,
+                $"Member {number} lacks the newest entries. Promote it once 'ordo cluster status' shows that it has caught up."
+            ),
+            MembershipChange.Promote => (
+                Configuration.WithMember(entry with { IsVoter = true, ShouldBeVoter = true }),
+                null
+            ),
+            MembershipChange.Remove when entry.IsVoter && Configuration.Membership.Voters.Count == 1 => (
+                null,
+                $"Member {number} has the only vote. Add another member first."
+            ),
+            MembershipChange.Remove => (Configuration.WithoutMember(number), null),
+            _ when entry.IsWaitingToJoin => (null, null),
+            _ when entry.Id == self || IsAlive(entry.Id, now) => (
+                null,
+                $"Member {number} is there with its directory: there is nothing to replace. To take it out of the cluster, run 'ordo cluster remove {number}'."
+            ),
+            _ when entry.IsVoter && Configuration.Membership.Voters.Count == 1 => (
+                null,
+                $"Member {number} has the only vote: nobody else can say what it had."
+            ),
+            _ => (PlanReplace(entry), null),
+        };
+    }
+
+    /// <summary>A life that no member has had, also none that was removed long ago.</summary>
+    private MemberId CreateNextGenerationId(int number) => new(number, (int)Configuration.Version + 1);
+
+    private (ClusterConfiguration? PlanChange, string? Error) PlanAdd(Handshake newMember, bool isLearner, int level)
+    {
+        var number = newMember.From.Value;
+        if (Configuration.FindByDirectoryId(newMember.DirectoryId) is not null)
+        {
+            return (null, $"Member {number} belongs to the cluster already.");
+        }
+
+        if (newMember.Configuration is { } other)
+        {
+            return (
+                null,
+                other.ClusterId == Configuration.ClusterId
+                    ? $"Member {number} was removed from this cluster, and its directory cannot come back. Start it with an empty one, and add it again."
+                    : $"Member {number} at {newMember.PeerAddress} belongs to another cluster, {other.ClusterId}. Start it with an empty directory, and add it again."
+            );
+        }
+
+        if (Configuration[number] is { } existing)
+        {
+            return (
+                null,
+                existing.IsWaitingToJoin
+                    ? $"Member {number} is awaited, and joins by itself once it finds the others: name them in its configuration."
+                    : $"There is a member {number} already. Start the new one with another number; or, if it has lost its directory, run 'ordo cluster replace {number}'."
+            );
+        }
+
+        return newMember.MaxFeatureLevel < Math.Max(FeatureLevel.MembershipChanges, level)
+            ? (null, $"Member {number} runs an older version. Update it first.")
+            : (
+                Configuration.WithMember(
+                    new MemberEntry(
+                        CreateNextGenerationId(number),
+                        newMember.DirectoryId,
+                        IsVoter: false,
+                        !isLearner,
+                        newMember.PeerAddress,
+                        newMember.ApiAddress
+                    )
+                ),
+                null
+            );
+    }
+
+    /// <summary>Whoever stays must know of such changes, and of those who vote then a majority must be there.</summary>
+    private string? ValidateConfiguration(ClusterConfiguration next, int level, Instant now)
+    {
+        if (
+            level < FeatureLevel.MembershipChanges
+            && GetMembersBelowFeatureLevel(FeatureLevel.MembershipChanges)
+                .FirstOrDefault(candidate => next.Members.Any(entry => entry.Id == candidate.Member))
+                is { Member.IsNone: false } outdated
+        )
+        {
+            return outdated.IsSeen
+                ? $"Member {outdated.Member} runs a version whose members cannot change. Update it first."
+                : $"Member {outdated.Member} was not seen since this one has started. Members can change once all that stay have shown that they know how.";
+        }
+
+        if (next.Version > IncarnationRecord.MaxGeneration)
+        {
+            return "The members of this cluster have changed a million times, and cannot any more.";
+        }
+
+        return ValidateQuorum(next, now);
+    }
+
+    /// <summary>Who keeps a roster from having a majority, in a sentence; null when nobody does.</summary>
+    private string? ValidateQuorum(ClusterConfiguration next, Instant now)
+    {
+        var voters = next.Membership.Voters;
+        var unreachable = voters.Where(voter => voter != self && !IsAlive(voter, now)).ToList();
+        return voters.Count - unreachable.Count > voters.Count / 2
+            ? null
+            : $"Of the {voters.Count} that would vote then, {string.Join(" and ", unreachable)} cannot be heard: nothing could be ordered any more. Start {(unreachable.Count == 1 ? "it" : "them")} first.";
+    }
+
+    private bool IsAlive(MemberId member, Instant now) =>
+        _lastSeenAt.TryGetValue(member, out var lastSeenAt) && now - lastSeenAt < LivenessTimeout;
+}

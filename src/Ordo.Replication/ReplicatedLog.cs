@@ -1,0 +1,453 @@
+using Ordo.Primitives;
+using Ordo.Raft;
+using Ordo.Replication.Wire;
+using Ordo.StateMachine;
+
+namespace Ordo.Replication;
+
+/// <summary>
+/// One order for the commands of all members: they go in on any of them, and come out on all in the same order, once.
+/// </summary>
+/// <remarks>
+/// <para>A <see cref="Member"/> submits commands, applies what is delivered, and has reads wait for a barrier. Who
+/// leads, how commands get there, and which connections there are, is known here only.</para>
+/// <para>The way of one command: <see cref="Submit"/> → <see cref="ProposalQueue"/> numbers it → the leader's
+/// <see cref="CommandAdmission"/> puts it into the log once → it is delivered on every member → the one whose number it
+/// carries answers. PROMISES 4, 12 and 15 are kept here and in the types named.</para>
+/// </remarks>
+internal sealed class ReplicatedLog
+{
+    /// <summary>
+    /// The most messages of commands that gather. More are dropped while a new leader gets ready; else all go now.
+    /// </summary>
+    private const int MaxBufferedForwards = 128;
+
+    private const string LeaderDiskFullMessage =
+        "The disk of the leader is full, and another member takes over. Retry after a moment.";
+    private const string DiskStalledMessage =
+        "The disk of this member does not answer. Send the request to another member.";
+    private const string DiskFullMessage =
+        "The disk of this member is full. Free space, or send the request to another member.";
+
+    private readonly MemberId _self;
+    private readonly ulong _incarnation;
+    private readonly TimeSpan _diskStallTimeout;
+    private readonly ProposalQueue _commands;
+    private readonly ReadQueue _reads;
+    private readonly CommandAdmission _admission = new();
+    private readonly ClusterClock _clusterClock;
+    private readonly List<(MemberId From, ForwardedCommands Commands)> _bufferedForwards = [];
+
+    private GroupCommit _groupCommit;
+    private StepTime _time;
+    private bool _hasFreeSpace = true;
+    private Instant _flushStartedAt = Instant.DistantFuture;
+    private bool _isBatching;
+    private (Term Term, MemberId Leader) _lastKnownLeader;
+
+    public ReplicatedLog(MemberOptions options, RecoveredState recovered, ulong seed, StepTime start)
+    {
+        (_self, _incarnation) = (options.Raft.Self, recovered.IncarnationRecord.Incarnation);
+        _time = start;
+        _clusterClock = new ClusterClock(
+            _self,
+            recovered.Metadata.ClusterTime,
+            start,
+            options.InitialConfiguration.IsNamed
+        );
+        Raft = new RaftMachine(options.Raft, recovered.RaftState, seed, Now);
+        _commands = new ProposalQueue(_self.WithoutGeneration, _incarnation, options);
+        _reads = new ReadQueue(_incarnation, options);
+        _groupCommit = new GroupCommit(Now);
+        _diskStallTimeout = 2 * options.Raft.ElectionTimeoutMax;
+    }
+
+    /// <summary>For views and checkers; nobody else drives it.</summary>
+    public RaftMachine Raft { get; }
+
+    /// <summary>What this member does in its term.</summary>
+    public ConsensusRole Role =>
+        Raft.Role switch
+        {
+            RaftRole.Leader => ConsensusRole.Leader,
+            RaftRole.Follower => ConsensusRole.Follower,
+            _ => ConsensusRole.Candidate,
+        };
+
+    public int PendingCommandCount => _commands.Count;
+
+    public bool HasFreeSpace => _hasFreeSpace;
+
+    /// <summary>Counts the leaders that this member has followed or been.</summary>
+    public long LeaderChanges { get; private set; }
+
+    /// <summary>
+    /// Whether others wait to hear how this member stands: it leads since now, follows somebody else, or knows the age.
+    /// </summary>
+    public bool HasStatusUpdate { get; set; }
+
+    /// <summary>Whether nobody waits for this member: no client of its own, and no follower that it leads.</summary>
+    public bool IsIdle => _commands.Count == 0 && _reads.Count == 0 && (!IsLeader || IsOnlyVoter);
+
+    /// <summary>Whether nothing new is delivered: other members have the news.</summary>
+    public bool IsIsolated => Raft.Leader.IsNone || !_hasFreeSpace || IsDiskStalled;
+
+    /// <summary>
+    /// Whether a flush takes so long that another leader is at work by now: clients are better off there (PROMISES 9a).
+    /// </summary>
+    public bool IsDiskStalled => _hasFreeSpace && !IsOnlyVoter && Now - _flushStartedAt >= _diskStallTimeout;
+
+    private Instant Now => _time.Now;
+
+    private bool IsLeader => Raft.Leader == _self;
+
+    /// <summary>Whether no other member could lead.</summary>
+    private bool IsOnlyVoter => Raft.Voters.Count == 1 && Raft.Voters[0] == _self;
+
+    /// <summary>
+    /// Whether this member leads, has applied all that was ordered before, and knows the age by which keys end.
+    /// </summary>
+    public bool IsReadyLeader => IsLeader && _admission.IsOpen(Raft.Term) && _clusterClock.QuorumTimeMs > 0;
+
+    private bool CanAcceptCommands => IsReadyLeader && Raft.CanAcceptProposals && _hasFreeSpace;
+
+    /// <summary>Begins a turn.</summary>
+    public void BeginStep(StepTime time)
+    {
+        _time = time;
+        Raft.Tick(Now);
+    }
+
+    /// <summary>Why no command is taken; null when one is.</summary>
+    public string? GetUnavailableReason() =>
+        !_hasFreeSpace ? DiskFullMessage
+        : IsDiskStalled ? DiskStalledMessage
+        : null;
+
+    /// <summary>Takes a command of a client; gives why not.</summary>
+    public Failure? Submit(SubmitInput submit) => _commands.Add(submit);
+
+    /// <summary>Has another roster ordered, if this member leads and the one before it is in force.</summary>
+    public bool TryProposeConfiguration(ClusterConfiguration configuration)
+    {
+        var command = new ByteWriter();
+        ClusterConfigurationCodec.WriteLogEntry(command, configuration);
+        return Raft.TryProposeMembershipChange(_self, command.ToArray());
+    }
+
+    /// <summary>
+    /// Takes a read, to be run when everything is applied that was acknowledged before it came; gives why not.
+    /// </summary>
+    public Failure? EnqueueRead(ReadInput read) =>
+        IsDiskStalled ? new Failure(FailureKind.Unavailable, DiskStalledMessage)
+        : !_reads.TryAdd(read)
+            ? new Failure(FailureKind.Unavailable, "Busy: too many reads wait at this member. Retry after a moment.")
+        : null;
+
+    /// <summary>Takes what another member says of the order, or of commands on their way.</summary>
+    public void Receive(MemberId from, PeerMessage message)
+    {
+        switch (message)
+        {
+            case ConsensusMessage raftMessage:
+                Raft.Receive(from, raftMessage, Now);
+                break;
+            case ForwardedCommands forwarded:
+                HandleForwardedCommands(from, forwarded);
+                break;
+            case ForwardRejected rejection:
+                _commands.HandleRejection(rejection);
+                break;
+        }
+    }
+
+    /// <summary>Hears what another member believes the age of the cluster to be.</summary>
+    public void HandlePeerStatus(MemberId from, MemberStatus status) =>
+        _clusterClock.HandleReport(
+            from,
+            status.ClusterTime,
+            isFromLeader: from == Raft.Leader && status.Role == ConsensusRole.Leader,
+            _time
+        );
+
+    /// <summary>What to tell the others of that age.</summary>
+    public ClusterTimeReport CreateClusterTimeReport() => _clusterClock.CreateReport(_time, IsLeader);
+
+    public void OnPersisted(PersistedInput persisted)
+    {
+        Raft.OnPersisted(persisted.PersistId);
+        _flushStartedAt = Instant.DistantFuture;
+        OnFreeSpaceChanged(persisted.HasFreeSpace);
+    }
+
+    public void OnFreeSpaceChanged(bool hasFreeSpace)
+    {
+        _hasFreeSpace = hasFreeSpace;
+        Raft.OnFreeSpaceChanged(hasFreeSpace, Now); // A member that cannot write cannot answer its clients; another one can.
+    }
+
+    public void OnPeerConnected(MemberId peer)
+    {
+        Raft.OnPeerConnected(peer);
+        _lastKnownLeader = peer == _lastKnownLeader.Leader ? default : _lastKnownLeader;
+    }
+
+    public void OnPeerDisconnected(MemberId peer) => Raft.OnPeerDisconnected(peer, Now);
+
+    /// <summary>Hands leadership to a member, or to the one that suits best, if this one leads.</summary>
+    public void TransferLeadership(MemberId to = default) => Raft.TryTransferLeadership(to, Now);
+
+    /// <summary>
+    /// A snapshot of the leader is durable. False: more was delivered meanwhile, so that it must not become the state.
+    /// </summary>
+    public bool TryInstallSnapshot(SnapshotInstalledInput installed, Membership members, MemberEffects effects)
+    {
+        if (!Raft.TryInstallSnapshot(installed.Index, installed.Term, members))
+        {
+            return false;
+        }
+
+        _commands.CompleteFromSnapshot(installed.State, effects);
+        return true;
+    }
+
+    /// <summary>Sends on what gathered: commands to the log or to the leader, and reads behind a barrier.</summary>
+    public void DispatchPending(OrdoState state, MemberEffects effects)
+    {
+        UpdateClusterTime(state);
+        BatchForwardedCommands(effects);
+        SendCommands(effects);
+        _reads.RequestBarrier(Raft, Now);
+    }
+
+    /// <summary>Ends the first half of a turn: what is to be written, sent and applied.</summary>
+    /// <param name="metadata">Becomes what the record to write says besides.</param>
+    public RaftEffects CollectEffects(MemberEffects effects, ref MemberMetadata metadata)
+    {
+        var raftEffects = Raft.CollectEffects(diskIdle: true);
+        foreach (var (to, message) in raftEffects.Messages)
+        {
+            effects.Messages.Add((to, message));
+        }
+
+        if (raftEffects.BatchToPersist is { } batch)
+        {
+            metadata = metadata.WithClusterTime(_clusterClock.UpdateCheckpoint(_time));
+            effects.RecordToPersist = new LogRecord(batch, _incarnation, metadata);
+            _flushStartedAt = Now;
+        }
+
+        return raftEffects;
+    }
+
+    /// <summary>
+    /// The first entry of a term is applied: its leader may order commands, since it knows all that were ordered
+    /// before.
+    /// </summary>
+    public void OnNoOpApplied(Term term, OrdoState state)
+    {
+        if (IsLeader && term == Raft.Term)
+        {
+            _admission.Open(term, state);
+            _groupCommit = new GroupCommit(Now);
+            UpdateClusterTime(state);
+        }
+    }
+
+    /// <summary>A command is applied: who submitted it here hears of it.</summary>
+    public void OnCommandApplied(in ApplyResult applied, MemberEffects effects)
+    {
+        if (applied.Origin.Member != _self.WithoutGeneration || applied.Origin.Incarnation != _incarnation)
+        {
+            return;
+        }
+
+        switch (applied.Outcome)
+        {
+            case ApplyOutcome.Applied:
+                _commands.Complete(applied.Origin.CommandNumber, applied.Result, Now, effects);
+                break;
+            case ApplyOutcome.OriginOutOfOrder:
+                _commands.ResendAll();
+                break;
+        }
+    }
+
+    /// <summary>Everything that was delivered is applied: reads behind it run.</summary>
+    public void CompleteReads(RaftEffects raftEffects, LogIndex appliedIndex, MemberEffects effects)
+    {
+        foreach (var (ticket, index) in raftEffects.CompletedReadBarriers)
+        {
+            _reads.OnBarrierConfirmed(ticket, index);
+        }
+
+        foreach (var ticket in raftEffects.FailedReadBarriers)
+        {
+            _reads.OnBarrierFailed(ticket);
+        }
+
+        _reads.OnApplied(appliedIndex, effects);
+    }
+
+    /// <summary>Ends a turn; gives when the next one is wanted although nothing happens.</summary>
+    public Instant EndStep(MemberEffects effects)
+    {
+        Raft.ClearEffects();
+        if (IsDiskStalled)
+        {
+            _commands.FailAll(DiskStalledMessage, effects); // What becomes of them is seen on other members first.
+        }
+
+        _commands.CheckTimeouts(Now, effects);
+        _reads.CheckTimeouts(Now, effects);
+        return GetNextStepTime();
+    }
+
+    /// <summary>Nobody gets an answer here any more.</summary>
+    public void FailAll(MemberEffects effects)
+    {
+        _commands.FailAll(Member.StoppingMessage, effects);
+        _reads.FailAll(effects);
+    }
+
+    /// <summary>Once the state covers what earlier leaders ordered, the leader looks how old the cluster is.</summary>
+    private void UpdateClusterTime(OrdoState state)
+    {
+        if (!IsLeader || !_admission.IsOpen(Raft.Term))
+        {
+            return;
+        }
+
+        var wasKnown = _clusterClock.QuorumTimeMs > 0;
+        _clusterClock.UpdateQuorumTime(state.TimeMs, Raft.Voters, _time);
+        HasStatusUpdate |= !wasKnown && _clusterClock.QuorumTimeMs > 0; // The others take it over at once, whatever their clocks showed when they started.
+    }
+
+    private void HandleForwardedCommands(MemberId from, ForwardedCommands forwarded)
+    {
+        if (
+            IsLeader
+            && (IsReadyLeader || _bufferedForwards.Count < MaxBufferedForwards)
+            && Raft.Membership.AllMembers.Contains(from)
+        )
+        {
+            _bufferedForwards.Add((from, forwarded));
+        }
+
+        // Otherwise the sender learns of the leader by itself, or makes no progress, and sends again.
+    }
+
+    /// <summary>Decides whether commands go to the log in this turn, and lets those of the other members go.</summary>
+    private void BatchForwardedCommands(MemberEffects effects)
+    {
+        _isBatching = false;
+        if (!IsReadyLeader)
+        {
+            return;
+        }
+
+        long waiting = _commands.WaitingCount;
+        foreach (var (_, forwarded) in _bufferedForwards)
+        {
+            waiting += forwarded.Commands.Count;
+        }
+
+        if (!CanAcceptCommands || _bufferedForwards.Count >= MaxBufferedForwards)
+        {
+            _groupCommit = new GroupCommit(Now); // They are refused, or too many to wait: nobody is held, and the callers are counted anew.
+        }
+        else
+        {
+            _isBatching = _groupCommit.ShouldWait(Now, Raft.LastIndex - Raft.CommitIndex, waiting);
+        }
+
+        if (_isBatching)
+        {
+            return;
+        }
+
+        foreach (var (from, forwarded) in _bufferedForwards)
+        {
+            if (
+                _admission.Admit(
+                    Raft,
+                    from,
+                    forwarded,
+                    _clusterClock.QuorumTimeMs,
+                    _hasFreeSpace ? null : LeaderDiskFullMessage
+                ) is
+                { } rejection
+            )
+            {
+                effects.Messages.Add((from, rejection));
+            }
+        }
+
+        _bufferedForwards.Clear();
+    }
+
+    /// <summary>Commands that gathered go to the log, if this member leads, or to the leader.</summary>
+    private void SendCommands(MemberEffects effects)
+    {
+        var leader = Raft.Leader;
+        if (leader.IsNone)
+        {
+            return;
+        }
+
+        if (_lastKnownLeader != (Raft.Term, leader))
+        {
+            _lastKnownLeader = (Raft.Term, leader);
+            _commands.ResendAll();
+            _clusterClock.OnLeaderChanged();
+            LeaderChanges++;
+            HasStatusUpdate = true; // The new leader waits to hear how old the cluster is.
+        }
+
+        if (leader == _self)
+        {
+            ProposeLocalCommands();
+            return;
+        }
+
+        _bufferedForwards.Clear();
+        _commands.AssignNumbers(_time.UnixMs);
+        while (_commands.TakeUnsentBatch(Now) is { } batch)
+        {
+            effects.Messages.Add((leader, batch));
+        }
+    }
+
+    private void ProposeLocalCommands()
+    {
+        if (_isBatching || !CanAcceptCommands)
+        {
+            return;
+        }
+
+        _commands.AssignNumbers(_time.UnixMs);
+        while (_commands.TakeUnsentBatch(Now) is { } batch)
+        {
+            if (
+                _admission.Admit(Raft, _self, batch, _clusterClock.QuorumTimeMs, rejectionReason: null) is { } rejection
+            )
+            {
+                _commands.HandleRejection(rejection);
+                return;
+            }
+        }
+    }
+
+    private Instant GetNextStepTime()
+    {
+        var canSend = !IsLeader && !Raft.Leader.IsNone && _commands.HasUnsent;
+        var canSubmit = CanAcceptCommands && _commands.WaitingCount + _bufferedForwards.Count > 0;
+        if (canSend || (canSubmit && !_isBatching) || _reads.CanRequestBarrier(Raft))
+        {
+            return Now;
+        }
+
+        var timer = Instant.Min(Raft.NextTickAt, Instant.Min(_commands.NextTimer, _reads.NextTimer));
+        return _isBatching ? Instant.Min(timer, _groupCommit.Deadline) : timer;
+    }
+}

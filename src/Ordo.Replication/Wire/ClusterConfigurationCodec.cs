@@ -1,0 +1,177 @@
+using Ordo.Primitives;
+using Ordo.Raft;
+
+namespace Ordo.Replication.Wire;
+
+/// <summary>Rosters and directory identities ↔ bytes, for the greeting and for the directory's own file.</summary>
+public static class ClusterConfigurationCodec
+{
+    private const int GuidBytes = 16;
+    private const byte NullFormat = 0; // What a roster begins with: there is none,
+    private const byte VotersOnlyFormat = 1; // or one of voters as the cluster was formed,
+    private const byte FullFormat = 2; // or one with everything that may be said of a seat, which programs of before the third feature level do not know.
+
+    public static void Write(ByteWriter writer, DirectoryIdentity identity)
+    {
+        writer.WriteByte((byte)identity.Member.Value);
+        WriteGuid(writer, identity.DirectoryId);
+        writer.WriteBool(identity.HasStarted);
+        Write(writer, identity.Configuration);
+        writer.WriteBool(identity.IsRolledBack);
+        writer.WriteVarUInt64((ulong)identity.Incarnations.Count);
+        foreach (var incarnation in identity.Incarnations)
+        {
+            incarnation.Write(writer);
+        }
+
+        WriteOrigin(writer, identity.Origin);
+        WriteGuid(writer, identity.DiscoveredClusterId);
+    }
+
+    public static DirectoryIdentity? TryRead(ReadOnlySpan<byte> bytes)
+    {
+        var reader = new ByteReader(bytes);
+        var member = new MemberId(reader.ReadByte());
+        var directoryId = ReadGuid(ref reader);
+        var hasStarted = reader.ReadBool();
+        var identity = new DirectoryIdentity(member, directoryId, Read(ref reader)) { HasStarted = hasStarted };
+        if (!reader.IsFullyConsumed) // Earlier versions end here.
+        {
+            identity = identity with { IsRolledBack = reader.ReadBool(), Incarnations = ReadIncarnations(ref reader) };
+        }
+
+        if (!reader.IsFullyConsumed)
+        {
+            identity = identity with { Origin = ReadOrigin(ref reader), DiscoveredClusterId = ReadGuid(ref reader) };
+        }
+
+        return reader.IsFullyConsumed ? identity : null;
+    }
+
+    internal static void WriteOrigin(ByteWriter writer, ClusterOrigin origin)
+    {
+        writer.WriteVarInt64(origin.CreatedAtUnixMs);
+        writer.WriteBool(origin.IsBootstrapped);
+        WriteGuid(writer, origin.PredecessorId);
+    }
+
+    internal static ClusterOrigin ReadOrigin(ref ByteReader reader) =>
+        new(reader.ReadVarInt64(), reader.ReadBool(), ReadGuid(ref reader));
+
+    /// <summary>
+    /// The command of an entry that changes the members: the order reads its head, and members all of it.
+    /// </summary>
+    internal static void WriteLogEntry(ByteWriter writer, ClusterConfiguration configuration)
+    {
+        configuration.Membership.Write(writer);
+        Write(writer, configuration);
+    }
+
+    /// <exception cref="MemberInvariantException">It makes no sense to this version.</exception>
+    public static ClusterConfiguration ReadLogEntry(ReadOnlySpan<byte> command)
+    {
+        var reader = new ByteReader(command);
+        _ = Membership.Read(ref reader);
+        return Read(ref reader) is { } configuration && reader.IsFullyConsumed
+            ? configuration
+            : throw new MemberInvariantException("An entry that changes the members cannot be read.");
+    }
+
+    private static IncarnationRecord[] ReadIncarnations(ref ByteReader reader)
+    {
+        var incarnations = new IncarnationRecord[reader.ReadBoundedInt32(reader.Remaining)];
+        for (var index = 0; index < incarnations.Length && !reader.HasFailed; index++)
+        {
+            incarnations[index] = IncarnationRecord.Read(ref reader);
+        }
+
+        return incarnations;
+    }
+
+    /// <summary>
+    /// A cluster of voters that never changed is written as it always was; any other begins with another first byte.
+    /// </summary>
+    internal static void Write(ByteWriter writer, ClusterConfiguration? configuration)
+    {
+        var isPlain =
+            configuration is not { IsSecure: true }
+            && (configuration?.Members ?? []).All(entry =>
+                entry == new MemberEntry(entry.Id.WithoutGeneration, entry.DirectoryId)
+            );
+        writer.WriteByte(
+            configuration is null ? NullFormat
+            : isPlain && configuration.Version == 0 ? VotersOnlyFormat
+            : FullFormat
+        );
+        if (configuration is null)
+        {
+            return;
+        }
+
+        WriteGuid(writer, configuration.ClusterId);
+        writer.WriteVarUInt64((ulong)configuration.Members.Count);
+        foreach (var entry in configuration.Members)
+        {
+            writer.WriteByte((byte)entry.Id.Value);
+            WriteGuid(writer, entry.DirectoryId);
+            if (!isPlain || configuration.Version > 0)
+            {
+                writer.WriteVarUInt64((ulong)entry.Id.Generation);
+                writer.WriteBool(entry.IsVoter);
+                writer.WriteBool(entry.ShouldBeVoter);
+                writer.WriteString(entry.PeerAddress);
+                writer.WriteString(entry.ApiAddress);
+            }
+        }
+
+        if (!isPlain || configuration.Version > 0)
+        {
+            writer.WriteVarInt64(configuration.Version);
+            writer.WriteBool(configuration.IsSecure);
+        }
+    }
+
+    internal static ClusterConfiguration? Read(ref ByteReader reader)
+    {
+        var format = reader.ReadByte();
+        if (format == NullFormat)
+        {
+            return null;
+        }
+
+        if (format > FullFormat)
+        {
+            reader.MarkFailed();
+        }
+
+        var clusterId = ReadGuid(ref reader);
+        var count = reader.ReadBoundedInt32(MemberId.MaxValue);
+        var members = new List<MemberEntry>(count);
+        for (var i = 0; i < count && !reader.HasFailed; i++)
+        {
+            var (number, directoryId) = (reader.ReadByte(), ReadGuid(ref reader));
+            members.Add(
+                format == VotersOnlyFormat
+                    ? new MemberEntry(new MemberId(number), directoryId)
+                    : new MemberEntry(
+                        new MemberId(number, reader.ReadBoundedInt32(IncarnationRecord.MaxGeneration)),
+                        directoryId,
+                        reader.ReadBool(),
+                        reader.ReadBool(),
+                        reader.ReadString(),
+                        reader.ReadString()
+                    )
+            );
+        }
+
+        return format == VotersOnlyFormat
+            ? new ClusterConfiguration(clusterId, members)
+            : new ClusterConfiguration(clusterId, members, reader.ReadVarInt64(), reader.ReadBool());
+    }
+
+    internal static void WriteGuid(ByteWriter writer, Guid value) =>
+        value.TryWriteBytes(writer.Reserve(GuidBytes), bigEndian: true, out _);
+
+    internal static Guid ReadGuid(ref ByteReader reader) =>
+        reader.ReadBytes(GuidBytes) is { Length: GuidBytes } bytes ? new Guid(bytes, bigEndian: true) : Guid.Empty;
+}

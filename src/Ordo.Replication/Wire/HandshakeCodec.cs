@@ -1,0 +1,120 @@
+using Ordo.Primitives;
+
+namespace Ordo.Replication.Wire;
+
+/// <summary>
+/// The first frame in each direction of a peer connection: either side's hello, or the reason why it closes.
+/// </summary>
+/// <remarks>
+/// Its first bytes are fixed for all versions to come: a member of another one gets a sentence and no riddle.
+/// </remarks>
+public static class HandshakeCodec
+{
+    /// <summary>The version of the peer protocol. Members with different versions do not connect.</summary>
+    public const byte ProtocolVersion = 9;
+
+    public const int MaxBytes = 16 * 1024;
+    private const byte HandshakeKind = 1;
+    private const byte RejectionKind = 2;
+
+    private static ReadOnlySpan<byte> Magic => "ORDO"u8;
+
+    public static void Write(ByteWriter writer, Handshake handshake)
+    {
+        var start = BeginFrame(writer, HandshakeKind);
+        writer.WriteByte((byte)handshake.From.Value);
+        writer.WriteByte((byte)handshake.To.Value);
+        ClusterConfigurationCodec.WriteGuid(writer, handshake.DirectoryId);
+        ClusterConfigurationCodec.Write(writer, handshake.Configuration);
+        writer.WriteBool(handshake.LastSeenIncarnation.HasValue);
+        handshake.LastSeenIncarnation?.Write(writer);
+        writer.WriteBool(handshake.IsRolledBack);
+        writer.WriteByte((byte)handshake.MaxFeatureLevel);
+        writer.WriteVarUInt64((ulong)handshake.From.Generation);
+        writer.WriteString(handshake.PeerAddress);
+        writer.WriteString(handshake.ApiAddress);
+        writer.WriteBool(handshake.IsSecure);
+        writer.WriteBool(handshake.IsCorrupt);
+        writer.WriteString(handshake.ServerVersion);
+        ClusterConfigurationCodec.WriteOrigin(writer, handshake.Origin);
+        ClusterConfigurationCodec.WriteGuid(writer, handshake.DiscoveredClusterId);
+        writer.WriteBool(handshake.IsDiscovering);
+        writer.WriteBool(handshake.HasLeader);
+        writer.WriteBool(handshake.IsLogEmpty);
+        ClusterConfigurationCodec.WriteGuid(writer, handshake.NameHash);
+        writer.WriteBool(handshake.MayBootstrap);
+        FrameCodec.EndFrame(writer, start);
+    }
+
+    public static void WriteRejection(ByteWriter writer, string reason)
+    {
+        var start = BeginFrame(writer, RejectionKind);
+        writer.WriteString(reason);
+        FrameCodec.EndFrame(writer, start);
+    }
+
+    /// <summary>Reads the first frame. Exactly one of the two results is given.</summary>
+    public static (Handshake? Handshake, string? Rejection) Read(ReadOnlySpan<byte> payload)
+    {
+        var reader = new ByteReader(payload);
+        if (!reader.ReadBytes(Magic.Length).SequenceEqual(Magic))
+        {
+            return (null, "What came is no greeting of an Ordo member. See that the port is a peer port.");
+        }
+
+        var version = reader.ReadByte();
+        if (version != ProtocolVersion)
+        {
+            return (
+                null,
+                $"The peer speaks version {version} of the peer protocol, this member version {ProtocolVersion}. Run the same version of Ordo on both."
+            );
+        }
+
+        var kind = reader.ReadByte();
+        if (kind == RejectionKind)
+        {
+            var reason = reader.ReadString();
+            return (null, reader.IsFullyConsumed ? reason : "The peer's refusal is malformed.");
+        }
+
+        var handshake = new Handshake(
+            new MemberId(reader.ReadByte()),
+            new MemberId(reader.ReadByte()),
+            ClusterConfigurationCodec.ReadGuid(ref reader),
+            ClusterConfigurationCodec.Read(ref reader),
+            reader.ReadBool() ? IncarnationRecord.Read(ref reader) : null,
+            reader.ReadBool(),
+            reader.ReadByte()
+        );
+        handshake = handshake with
+        {
+            From = new MemberId(handshake.From.Value, reader.ReadBoundedInt32(IncarnationRecord.MaxGeneration)),
+            PeerAddress = reader.ReadString(),
+            ApiAddress = reader.ReadString(),
+            IsSecure = reader.ReadBool(),
+            IsCorrupt = reader.ReadBool(),
+            ServerVersion = reader.ReadString(),
+            Origin = ClusterConfigurationCodec.ReadOrigin(ref reader),
+            DiscoveredClusterId = ClusterConfigurationCodec.ReadGuid(ref reader),
+            IsDiscovering = reader.ReadBool(),
+            HasLeader = reader.ReadBool(),
+            IsLogEmpty = reader.ReadBool(),
+            NameHash = ClusterConfigurationCodec.ReadGuid(ref reader),
+            MayBootstrap = reader.ReadBool(),
+        };
+
+        return kind == HandshakeKind && reader.IsFullyConsumed
+            ? (handshake, null)
+            : (null, "The peer's greeting is malformed.");
+    }
+
+    private static int BeginFrame(ByteWriter writer, byte kind)
+    {
+        var start = FrameCodec.BeginFrame(writer);
+        writer.WriteBytes(Magic);
+        writer.WriteByte(ProtocolVersion);
+        writer.WriteByte(kind);
+        return start;
+    }
+}

@@ -1,0 +1,71 @@
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
+using Ordo.Server.Http;
+using Ordo.Server.Options;
+using Ordo.Server.WebConsole;
+using Ordo.Shared;
+
+namespace Ordo.Server.Access;
+
+/// <summary>Applies <see cref="BrowserPolicy"/> to a member's API port, and answers CORS preflight requests.</summary>
+internal static class BrowserPolicyMiddleware
+{
+    public static void AddServices(IServiceCollection services) => services.AddCors();
+
+    /// <summary>Must come after routing, and before authentication, because a preflight request has no token.</summary>
+    public static void Use(IApplicationBuilder app, OrdoMemberOptions options)
+    {
+        var policy = new BrowserPolicy(
+            GetAllowedHosts(options),
+            BrowserPolicy.SplitList(options.AllowedOrigins),
+            $"the setting {Settings.AllowedHosts.Key}",
+            $"the setting {Settings.AllowedOrigins.Key}"
+        );
+        app.Use(next =>
+            context =>
+            {
+                if (ValidateRequest(policy, context) is not { } rejection)
+                {
+                    return next(context);
+                }
+
+                new Problem(StatusCodes.Status403Forbidden, rejection.Code, rejection.Message).Write(context.Response);
+                return Task.CompletedTask;
+            }
+        );
+        policy.UseCors(app);
+    }
+
+    private static BrowserRejection? ValidateRequest(BrowserPolicy policy, HttpContext context)
+    {
+        if (policy.CheckHost(context.Request) is { } unknownHost)
+        {
+            return unknownHost;
+        }
+
+        // The files of the pages contain no data, and other sites may link to them.
+        return policy.CheckOrigin(context.Request, MovesConsumer) is { } crossOrigin && !StatusPage.IsPageFile(context)
+            ? crossOrigin
+            : null;
+    }
+
+    /// <summary>Reading a topic as a consumer is the only GET request with a side effect.</summary>
+    private static bool MovesConsumer(HttpRequest request) => request.Query.ContainsKey(MessageQuery.ConsumerParameter);
+
+    /// <summary>With TLS, DNS rebinding fails because the browser checks the name against the certificate.</summary>
+    private static IEnumerable<string> GetAllowedHosts(OrdoMemberOptions options)
+    {
+        if (options.Certificate is not null)
+        {
+            return [BrowserPolicy.Wildcard];
+        }
+
+        // In the setting "listen", * stands for all interfaces and not for all names.
+        var ownNames = options
+            .Members.Select(member => member.Address)
+            .Append(options.ListenAddress)
+            .Where(name => Uri.CheckHostName(name) == UriHostNameType.Dns);
+        return [.. ownNames, .. BrowserPolicy.SplitList(options.AllowedHosts)];
+    }
+}

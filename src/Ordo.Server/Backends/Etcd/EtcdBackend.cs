@@ -1,0 +1,534 @@
+using Grpc.Core;
+using Microsoft.Extensions.Logging;
+using Ordo.Primitives;
+using Ordo.Raft;
+using Ordo.Replication;
+using Ordo.Server.Runtime;
+
+namespace Ordo.Server.Backends.Etcd;
+
+/// <summary>
+/// The way to etcd and back for one <see cref="EtcdLeader"/>: it stores batches, follows the log, and confirms reads.
+/// </summary>
+/// <remarks>docs/FORMATS.md says what stands below the prefix.</remarks>
+internal sealed partial class EtcdBackend : ILogBackend
+{
+    private const int BatchesPerChunk = 16;
+    private const string QuotaExceededMessage =
+        "etcd has used up its room (--quota-backend-bytes). Make some with 'etcdctl compact', 'defrag' and 'alarm disarm', and have it forget its history by itself: --auto-compaction-retention=5m.";
+
+    internal static readonly TimeSpan MaintenanceInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan HeartbeatInterval = TimeSpan.FromMilliseconds(100);
+
+    private readonly EtcdOptions _options;
+    private readonly LogBackendContext _context;
+    private readonly SynchronizedEtcdLeader _leader;
+    private readonly EtcdConnection _etcd;
+    private readonly EtcdKeyStore _keys;
+    private readonly EtcdEnrollment _enrollment;
+    private readonly EtcdPresence _presence;
+    private readonly EtcdSnapshotTransfer _snapshots;
+    private readonly EtcdLogTrimmer _trimmer;
+    private readonly CancellationTokenSource _stop = new(); // Nothing more is asked of etcd.
+    private readonly SemaphoreSlim _readSignal = new(0);
+    private readonly Timer _batchTimer;
+    private readonly Task _runTask;
+    private readonly TaskCompletionSource _historyVerified = new(TaskCreationOptions.RunContinuationsAsynchronously); // It belongs to this history.
+    private volatile TaskCompletionSource _caughtUp = new(TaskCreationOptions.RunContinuationsAsynchronously); // The member has the log.
+    private string? _waitReason; // Why it has not.
+    private string? _noSpaceReason;
+    private string? _putError;
+    private string? _fatalError;
+    private Task _backgroundMaintenance = Task.CompletedTask;
+    private Task _saveLastBatchTask = Task.CompletedTask;
+
+    private EtcdBackend(EtcdOptions options, bool bootstrap, LogBackendContext context)
+    {
+        (_options, _context) = (options, context);
+        _leader = new SynchronizedEtcdLeader(new EtcdLeader(context.Handshake.From, context.Recovered), context.Post);
+        _etcd = new EtcdConnection(options, context.Logger, _stop.Token);
+        _keys = new EtcdKeyStore(_etcd, options.Prefix);
+        _enrollment = new EtcdEnrollment(_keys, context);
+        _presence = new EtcdPresence(_etcd, _keys, context);
+        _snapshots = new EtcdSnapshotTransfer(_keys, _leader, context);
+        _trimmer = new EtcdLogTrimmer(_keys, context);
+        _batchTimer = new Timer(_ => SendNextBatch());
+        context.Post(
+            new HandshakeInput(
+                context.Handshake with
+                {
+                    From = BootstrapMachine.ExternalBackendId,
+                    MaxFeatureLevel = int.MaxValue,
+                }
+            )
+        ); // etcd does not care what it orders.
+        _runTask = Task.WhenAll(
+            new[]
+            {
+                () => FollowLogAsync(bootstrap),
+                RunReadIndexLoopAsync,
+                RunHeartbeatLoopAsync,
+                RunMaintenanceLoopAsync,
+            }.Select(work => FailOnErrorAsync(Task.Run(work)))
+        );
+    }
+
+    /// <summary>Gives what connects a member to etcd once it has read its directory.</summary>
+    /// <param name="bootstrap">Whether it may begin a cluster where there is none.</param>
+    public static Func<LogBackendContext, ILogBackend> CreateFactory(EtcdOptions options, bool bootstrap) =>
+        context => new EtcdBackend(options, bootstrap, context);
+
+    /// <inheritdoc/>
+    public string Name => _etcd.Name;
+
+    /// <inheritdoc/>
+    public string? GetUnavailableReason(MemberInput request) =>
+        request switch
+        {
+            SubmitInput => _fatalError ?? _etcd.OutageMessage ?? _waitReason ?? _noSpaceReason ?? _putError,
+            ReadInput { IsLocal: false } => _fatalError ?? _etcd.OutageMessage ?? _waitReason,
+            _ => null,
+        };
+
+    /// <inheritdoc/>
+    public void Send(PeerMessage message)
+    {
+        _leader.Update(leader => leader.Receive(message));
+        switch (message)
+        {
+            case ForwardedCommands:
+                SendNextBatch();
+                break; // In this thread: no other one must wake up first.
+            case ReadIndexRequest when _readSignal.CurrentCount == 0:
+                _readSignal.Release();
+                break;
+            case MemberStatus status:
+                _presence.LocalStatus = status;
+                break;
+        }
+    }
+
+    /// <inheritdoc/>
+    public void OnSnapshotSaved(LogIndex index) => _leader.Update(leader => leader.OnSnapshotSaved(index));
+
+    /// <inheritdoc/>
+    public async ValueTask DisposeAsync()
+    {
+        await _stop.CancelAsync();
+        _leader.Close();
+        await _runTask;
+        await Task.WhenAll(_backgroundMaintenance, _saveLastBatchTask);
+        await _batchTimer.DisposeAsync();
+        _etcd.Dispose();
+        _enrollment.SaveLastBatch(_leader.Query(leader => leader.LastBatch));
+    }
+
+    /// <summary>Sends the next batch, unless one is under way, or its commands gather for a moment.</summary>
+    private void SendNextBatch()
+    {
+        var now = SynchronizedEtcdLeader.Now;
+        var (batch, lingerUntil) = _leader.Query(leader => (leader.DequeueBatch(now), leader.LingerUntil));
+        if (batch is var (name, value))
+        {
+            _ = FailOnErrorAsync(PutBatchAsync(name, value));
+        }
+        else if (lingerUntil < Instant.DistantFuture)
+        {
+            _batchTimer.Change((int)(lingerUntil - now).TotalMilliseconds + 1, Timeout.Infinite);
+        }
+    }
+
+    /// <summary>Puts one batch until etcd has it.</summary>
+    private async Task PutBatchAsync(string name, ReadOnlyMemory<byte> value)
+    {
+        while (true)
+        {
+            try
+            {
+                await _keys.PutAsync(name, value);
+                break;
+            }
+            catch (RpcException rpcError)
+            {
+                SetUnavailableReason(ref _putError, DescribeError(rpcError));
+                await Task.Delay(MaintenanceInterval, _stop.Token);
+            }
+        }
+
+        _putError = null;
+        _leader.Update(leader => leader.OnBatchStored());
+        SendNextBatch();
+    }
+
+    /// <summary>Asks for the batches that the member lacks: reads wait until it has those.</summary>
+    private async Task RunReadIndexLoopAsync()
+    {
+        await _historyVerified.Task.WaitAsync(_stop.Token);
+        while (true)
+        {
+            await _readSignal.WaitAsync(_stop.Token);
+            if (
+                _leader.Query(leader => (leader.DequeueReads(), leader.GetMissingRanges())) is
+                ({ Count: > 0 } reads, var missingRanges)
+            )
+            {
+                var result = await _keys.ReadAsync(missingRanges, "floor");
+                _leader.Update(leader => leader.ConfirmReads(result, reads));
+            }
+        }
+    }
+
+    /// <summary>As long as a majority of etcd answers, the member has a leader.</summary>
+    private async Task RunHeartbeatLoopAsync()
+    {
+        await _historyVerified.Task.WaitAsync(_stop.Token);
+        while (true)
+        {
+            if (_etcd.OutageMessage is null)
+            {
+                _leader.Update(leader => leader.SendHeartbeat());
+            }
+
+            await Task.Delay(HeartbeatInterval, _stop.Token);
+        }
+    }
+
+    /// <summary>Gives the member the log from where it stands: first what is there, then what comes.</summary>
+    private async Task FollowLogAsync(bool bootstrap)
+    {
+        while (await _enrollment.TryEnrollAsync(_leader.Query(leader => leader.LastRevision), bootstrap) is { } reason)
+        {
+            SetUnavailableReason(ref _waitReason, reason);
+            await Task.Delay(MaintenanceInterval, _stop.Token);
+        }
+
+        if (await _enrollment.DetectDataLossAsync(_leader.Query(leader => leader.LastRevision)) is { } dataLoss)
+        {
+            _waitReason = dataLoss.Message;
+            await SalvageLogAsync();
+            throw dataLoss;
+        }
+
+        _waitReason = null;
+        await _snapshots.ResetTransferKeysAsync();
+        for (var canResume = false; ; )
+        {
+            var caughtUpRevision =
+                canResume && _leader.Query(leader => leader.LastBatch) is { } lastBatch
+                    ? lastBatch.CreateRevision
+                    : await CatchUpAsync();
+            canResume = caughtUpRevision is { } revision && await WatchAsync(revision + 1);
+        }
+    }
+
+    /// <summary>
+    /// Delivers what is put from a revision on. True when only the connection has ended, false when the history has.
+    /// </summary>
+    private async Task<bool> WatchAsync(long from)
+    {
+        await foreach (var response in _etcd.WatchAsync(_keys.CreateLogWatchRequest(from)))
+        {
+            if (response.Canceled || (response.Created && !await IsHistoryIntactAsync()))
+            {
+                await Task.Delay(HeartbeatInterval, _stop.Token);
+                return false;
+            }
+
+            await AppendBatchesAsync(response.Events.Select(put => _keys.ToStoredKey(put.Kv)));
+            _caughtUp.TrySetResult();
+        }
+
+        return true;
+    }
+
+    /// <summary>
+    /// Whether etcd still holds what the member has last seen there. It is asked behind the watch, which a restore
+    /// ends.
+    /// </summary>
+    private async Task<bool> IsHistoryIntactAsync()
+    {
+        var (lastBatch, pendingKey) = _leader.Query(leader => (leader.LastBatch, leader.PendingBatchKey));
+        var result = await _keys.ReadAsync(new[] { "lost", lastBatch?.Name, pendingKey }.OfType<string>());
+        _enrollment.ThrowIfDataLost(result);
+        return (lastBatch is null || result[lastBatch.Name]?.CreateRevision == lastBatch.CreateRevision)
+            && (pendingKey is null || result[pendingKey] is not null);
+    }
+
+    /// <summary>
+    /// Delivers the log from the member's newest batch on. Gives up to which revision; null when it is to be done
+    /// again.
+    /// </summary>
+    private async Task<long?> CatchUpAsync()
+    {
+        var (lastRevision, pendingKey) = _leader.Query(leader => (leader.LastRevision, leader.PendingBatchKey));
+        var result = await _keys.ReadAsync("floor", "lost");
+        _enrollment.ThrowIfDataLost(result);
+        if (lastRevision < result.LogStartRevision)
+        {
+            _caughtUp = _caughtUp.Task.IsCompleted
+                ? new(TaskCreationOptions.RunContinuationsAsynchronously)
+                : _caughtUp;
+            SetUnavailableReason(
+                ref _waitReason,
+                "This member lacks what the log in etcd has let go: it waits for the state of another member, which must run."
+            );
+            _historyVerified.TrySetResult(); // Only to a leader does the member say how much it has taken.
+            await _snapshots.ReceiveAsync(_stop.Token);
+            _waitReason = null;
+            return null;
+        }
+
+        if (await ReadLogAsync(lastRevision, result.Revision) is not { } log)
+        {
+            return null;
+        }
+
+        if (
+            !_leader.Query(leader => leader.MatchesLastBatch(log.FirstOrDefault()))
+            || (pendingKey is not null && !log.Exists(batch => batch.Name == pendingKey))
+        )
+        {
+            throw await _enrollment.ReportRollbackAsync();
+        }
+
+        _historyVerified.TrySetResult();
+        await AppendBatchesAsync(log);
+        return result.Revision;
+    }
+
+    /// <summary>
+    /// Gives a member that was killed what a restored etcd has behind its snapshot: a new cluster begins with that.
+    /// </summary>
+    private async Task SalvageLogAsync()
+    {
+        var lastRevision = _leader.Query(leader => leader.LastRevision);
+        var result = await _keys.ReadAsync("floor");
+        if (
+            lastRevision >= result.LogStartRevision
+            && await ReadLogAsync(lastRevision, result.Revision) is { } log
+            && _leader.Query(leader => leader.MatchesLastBatch(log.FirstOrDefault()))
+        )
+        {
+            await AppendBatchesAsync(log);
+        }
+    }
+
+    /// <summary>
+    /// The batches from a create revision on, in their order. Null when somebody has compacted between two pages.
+    /// </summary>
+    private async Task<List<StoredKey>?> ReadLogAsync(long from, long revision)
+    {
+        try
+        {
+            return await _keys
+                .ReadLogPagesAsync(revision)
+                .SelectMany(page => page)
+                .Where(batch => batch.CreateRevision >= from)
+                .OrderBy(batch => batch.CreateRevision)
+                .ToListAsync();
+        }
+        catch (RpcException failure) when (failure.StatusCode == StatusCode.OutOfRange)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>
+    /// Delivers no faster than the member applies: in memory, commands take some twenty times their room in etcd.
+    /// </summary>
+    private async ValueTask AppendBatchesAsync(IEnumerable<StoredKey> batches)
+    {
+        foreach (var chunk in batches.Chunk(BatchesPerChunk))
+        {
+            _leader.Update(leader => leader.AppendBatches(chunk, SynchronizedEtcdLeader.Now));
+            while (_leader.Query(leader => leader.IsMemberLagging))
+            {
+                _stop.Token.ThrowIfCancellationRequested();
+                await _leader.WaitUntilAsync(leader => !leader.IsMemberLagging);
+            }
+        }
+
+        SendNextBatch(); // The next batch may have waited for these.
+    }
+
+    /// <summary>
+    /// Looks each second after all besides the order: the other members, the age, the room in etcd, and the old log.
+    /// </summary>
+    private async Task RunMaintenanceLoopAsync()
+    {
+        using var timer = new PeriodicTimer(MaintenanceInterval);
+        do
+        {
+            await _caughtUp.Task.WaitAsync(_stop.Token);
+            await IgnoreNoSpaceAsync(RunMaintenanceAsync());
+            if (
+                _leader.Query(leader => leader.LastBatch) is var lastBatch
+                && _enrollment.IsNewerThanSaved(lastBatch)
+                && _saveLastBatchTask.IsCompleted
+            )
+            {
+                // In a thread of its own, for which nobody waits: commands need no disk of this member.
+                _saveLastBatchTask = FailOnErrorAsync(
+                    Task.Factory.StartNew(
+                        () => _enrollment.SaveLastBatch(lastBatch),
+                        _stop.Token,
+                        TaskCreationOptions.LongRunning,
+                        TaskScheduler.Default
+                    )
+                );
+            }
+        } while (await timer.WaitForNextTickAsync(_stop.Token));
+    }
+
+    private async Task RunMaintenanceAsync()
+    {
+        var (requestedAt, isBackgroundIdle) = (SynchronizedEtcdLeader.Now, _backgroundMaintenance.IsCompleted); // What is read next shows all that chores did before.
+        var result = await _keys.ReadAsync(
+            "age",
+            "clock",
+            "covered/",
+            "floor",
+            "lost",
+            "members/",
+            "status/",
+            "wanted/"
+        );
+        _enrollment.ThrowIfDataLost(result);
+        var clock = result["clock"] ?? throw await _enrollment.ReportRollbackAsync();
+        _leader.Update(leader => leader.Clock.Observe(clock.Number, requestedAt, SynchronizedEtcdLeader.Now));
+        SendNextBatch();
+        _presence.PostPeerUpdates(result);
+        var freeBytes = await CheckFreeSpaceAsync();
+        if (await _presence.PublishAsync(result))
+        {
+            await (freeBytes < 0 ? Task.CompletedTask : AdvanceClusterTimeAsync(clock)); // Or the clock alone would fill etcd.
+            _backgroundMaintenance = isBackgroundIdle
+                ? FailOnErrorAsync(
+                    IgnoreNoSpaceAsync(
+                        Task.WhenAll(_snapshots.ServeRequestsAsync(result, freeBytes), _trimmer.TrimAsync(result))
+                    )
+                )
+                : _backgroundMaintenance;
+        }
+
+        await _trimmer.PublishSnapshotRevisionAsync(result, _leader.Query(leader => leader.SnapshotRevision));
+    }
+
+    /// <summary>Makes the cluster older.</summary>
+    private async Task AdvanceClusterTimeAsync(StoredKey clock)
+    {
+        var now = SynchronizedEtcdLeader.Now;
+        if (
+            _leader.Query(leader => leader.Clock.Estimate(now)) is { } clusterTimeMs
+            && await _keys.WriteIfAsync(_keys.IfUnchanged(clock), _keys.Put(clock.Name, clusterTimeMs))
+        )
+        {
+            _leader.Update(leader => leader.Clock.Observe(clusterTimeMs, now, now));
+        }
+    }
+
+    /// <summary>How many bytes etcd may still take. Without any, commands are refused.</summary>
+    private async Task<long> CheckFreeSpaceAsync()
+    {
+        var status = await _etcd.GetStatusAsync();
+        var freeBytes = _options.MaxBytes - status.DbSizeInUse;
+        SetUnavailableReason(
+            ref _noSpaceReason,
+            status.Errors.Any(alarm => alarm.Contains("NOSPACE", StringComparison.Ordinal)) ? QuotaExceededMessage
+                : freeBytes < 0
+                    ? $"etcd holds more than the {_options.MaxBytes >> 20} MiB up to which Ordo writes (etcd:maxBytes). Have etcd forget its history: --auto-compaction-retention=5m."
+                : null
+        );
+        if (freeBytes < 0 && _leader.Query(leader => leader.HasEntriesAfterSnapshot))
+        {
+            _context.Post(new SnapshotDueInput()); // With a snapshot, what it covers can leave etcd.
+        }
+
+        return freeBytes;
+    }
+
+    private static async Task IgnoreNoSpaceAsync(Task work)
+    {
+        try
+        {
+            await work;
+        }
+        catch (RpcException failure) when (EtcdConnection.IsNoSpaceError(failure))
+        {
+            // Callers are told why. This is done when there is room again.
+        }
+    }
+
+    /// <summary>
+    /// Stops the member when some work fails. What it has applied may be the last copy, and is saved first.
+    /// </summary>
+    private async Task FailOnErrorAsync(Task work)
+    {
+        try
+        {
+            await work;
+        }
+        catch (Exception) when (_stop.IsCancellationRequested)
+        {
+            // Asked to end.
+        }
+#pragma warning disable CA1031 // Whatever it is, it stops the member.
+        catch (Exception failure)
+#pragma warning restore CA1031
+        {
+            var reason = failure is RpcException rpcError
+                ? new MemberInvariantException(DescribeError(rpcError))
+                : failure;
+            if (Interlocked.CompareExchange(ref _fatalError, reason.Message, null) is null)
+            {
+                await _stop.CancelAsync();
+                await SaveFinalSnapshotAsync();
+                _context.Fail(reason);
+            }
+        }
+    }
+
+    private async Task SaveFinalSnapshotAsync()
+    {
+        // A snapshot that is under way, or entries that the member has not taken yet, make another one necessary.
+        while (
+            _leader.Query(leader => (leader.HasEntriesAfterSnapshot, leader.SnapshotRevision))
+                is (true, var snapshotRevision)
+        )
+        {
+            _context.Post(new SnapshotDueInput());
+            if (
+                !await _leader.WaitUntilAsync(leader =>
+                    !leader.HasEntriesAfterSnapshot || leader.SnapshotRevision > snapshotRevision
+                )
+            )
+            {
+                return;
+            }
+        }
+    }
+
+    private string DescribeError(RpcException rpcError) =>
+        rpcError.Status.Detail switch
+        {
+            var detail when detail.Contains("space exceeded", StringComparison.Ordinal) => QuotaExceededMessage,
+            var detail when detail.Contains("large", StringComparison.Ordinal) =>
+                $"etcd refuses this member: {detail}. Let it take 1.5 MiB, as it does by default (--max-request-bytes).",
+            var detail when rpcError.StatusCode == StatusCode.Unimplemented =>
+                $"What answers is no {Name}: {detail.TrimEnd('.')}. Name the ports that etcd has for clients (etcd:servers).",
+            var detail =>
+                $"etcd refuses this member: {detail}. If it asks for a user, name one that may read and write below '{_keys.Prefix}' (etcd:user).",
+        };
+
+    /// <summary>Keeps why requests are refused, and tells it once.</summary>
+    private void SetUnavailableReason(ref string? reason, string? newReason)
+    {
+        if (Interlocked.Exchange(ref reason, newReason) != newReason && newReason is not null)
+        {
+            LogUnavailable(_context.Logger, _context.Handshake.From.Value, newReason);
+        }
+    }
+
+    [LoggerMessage(EventId = 62, Level = LogLevel.Warning, Message = "Member {Context}: {Reason}")]
+    private static partial void LogUnavailable(ILogger log, int context, string reason);
+}

@@ -1,0 +1,164 @@
+using System.Globalization;
+using Google.Protobuf;
+
+namespace Ordo.Server.Backends.Etcd;
+
+/// <summary>
+/// The keys of one cluster, named without its prefix. Reads are linearizable, and each call goes on until etcd answers.
+/// </summary>
+internal sealed class EtcdKeyStore(EtcdConnection etcd, string prefix)
+{
+    private const int TargetPageBytes = 16 << 20;
+    private const int MinPageKeys = 16; // Keys, of 1 MiB at most.
+    private const int MaxPageKeys = 4096;
+    private static readonly TimeSpan PageTimeout = TimeSpan.FromSeconds(30); // For each page etcd counts all keys behind it.
+
+    public string Prefix => prefix;
+
+    /// <summary>Reads keys, or all below those that end with a stroke, at one moment.</summary>
+    public Task<KeyReadResult> ReadAsync(params IEnumerable<string> names) => ReadAsync(keysOnlyRanges: [], names);
+
+    /// <summary>The same, and the keys of some ranges without their values.</summary>
+    public async Task<KeyReadResult> ReadAsync(List<KeyRange> keysOnlyRanges, params IEnumerable<string> names)
+    {
+        var request = new TxnRequest
+        {
+            Success =
+            {
+                keysOnlyRanges.Select(range => Get(range, keysOnly: true)),
+                names.Select(name => Get(KeyRange.ForKeyOrPrefix(name), keysOnly: false)),
+            },
+        };
+        var response = await etcd.CallAsync((server, call) => new KV.KVClient(server).TxnAsync(request, call));
+        return new KeyReadResult(
+            response.Header.Revision,
+            [.. response.Responses.SelectMany(part => part.ResponseRange.Kvs).Select(ToStoredKey)]
+        );
+    }
+
+    /// <summary>The log as it was at a revision (0: as it is), page by page in the order of its keys.</summary>
+    /// <remarks>Asked to sort or to choose by create revision, etcd would load the whole log for each page. It loads
+    /// values also when only keys are asked for, and their size says how long the next page may be.</remarks>
+    public async IAsyncEnumerable<List<StoredKey>> ReadLogPagesAsync(long revision)
+    {
+        var log = KeyRange.ForKeyOrPrefix(BatchId.LogPrefix);
+        var request = new RangeRequest
+        {
+            Key = ToFullKey(log.Start),
+            RangeEnd = ToFullKey(log.End),
+            Revision = revision,
+            Limit = MinPageKeys,
+        };
+        while (true)
+        {
+            var page = await etcd.CallAsync(
+                (server, call) => new KV.KVClient(server).RangeAsync(request, call),
+                PageTimeout
+            );
+            yield return [.. page.Kvs.Select(ToStoredKey)];
+            if (!page.More)
+            {
+                yield break;
+            }
+
+            request.Key = ByteString.CopyFrom([.. page.Kvs[^1].Key.Span, 0]);
+            request.Limit = Math.Clamp(
+                request.Limit * TargetPageBytes / page.CalculateSize(),
+                MinPageKeys,
+                Math.Min(2 * request.Limit, MaxPageKeys)
+            );
+        }
+    }
+
+    /// <summary>Asks for what is put into the log from a revision on.</summary>
+    public WatchRequest CreateLogWatchRequest(long revision) =>
+        new()
+        {
+            CreateRequest = new()
+            {
+                Key = ToFullKey(BatchId.LogPrefix),
+                RangeEnd = ToFullKey(KeyRange.ForKeyOrPrefix(BatchId.LogPrefix).End),
+                StartRevision = revision,
+                Filters = { WatchFilter.NoDelete },
+            },
+        };
+
+    /// <summary>Writes a batch, which is harmless to do again (<see cref="BatchId"/>).</summary>
+    /// <remarks>
+    /// It does not ask whether the key exists: each server of etcd would copy its write buffer to answer that.
+    /// </remarks>
+    public Task PutAsync(string name, ReadOnlyMemory<byte> value) =>
+        etcd.CallAsync((server, call) => new KV.KVClient(server).PutAsync(Put(name, value).RequestPut, call));
+
+    public Task WriteAsync(params IEnumerable<RequestOp> changes) =>
+        CommitAsync(new TxnRequest { Success = { changes } });
+
+    /// <summary>
+    /// False when the condition does not hold, which may be because a try whose answer was lost has written.
+    /// </summary>
+    public Task<bool> WriteIfAsync(Compare condition, params IEnumerable<RequestOp> changes) =>
+        CommitAsync(new TxnRequest { Compare = { condition }, Success = { changes } });
+
+    public Compare IfAbsent(string name) => IfNotModifiedSince(KeyRange.ForKeyOrPrefix(name), revision: 0);
+
+    public Compare IfNotModifiedSince(KeyRange range, long revision) =>
+        new()
+        {
+            Key = ToFullKey(range.Start),
+            RangeEnd = ToFullKey(range.End),
+            Target = CompareTarget.Mod,
+            Result = CompareResult.Less,
+            ModRevision = revision + 1,
+        };
+
+    public Compare IfUnchanged(StoredKey key) =>
+        new()
+        {
+            Key = ToFullKey(key.Name),
+            Target = CompareTarget.Mod,
+            ModRevision = key.ModRevision,
+        };
+
+    public RequestOp Put(string name, ReadOnlyMemory<byte> value, long lease = 0) =>
+        new()
+        {
+            RequestPut = new()
+            {
+                Key = ToFullKey(name),
+                Value = UnsafeByteOperations.UnsafeWrap(value),
+                Lease = lease,
+            },
+        };
+
+    public RequestOp Put(string name, string text, long lease = 0) =>
+        Put(name, ByteString.CopyFromUtf8(text).Memory, lease);
+
+    public RequestOp Put(string name, long number) => Put(name, number.ToString(CultureInfo.InvariantCulture));
+
+    public RequestOp Delete(string name) => Delete(KeyRange.ForKeyOrPrefix(name));
+
+    public RequestOp Delete(KeyRange range) =>
+        new()
+        {
+            RequestDeleteRange = new() { Key = ToFullKey(range.Start), RangeEnd = ToFullKey(range.End) },
+        };
+
+    public StoredKey ToStoredKey(KeyValue key) =>
+        new(key.Key.ToStringUtf8()[prefix.Length..], key.CreateRevision, key.ModRevision, key.Value.Memory, key.Lease);
+
+    private RequestOp Get(KeyRange range, bool keysOnly) =>
+        new()
+        {
+            RequestRange = new()
+            {
+                Key = ToFullKey(range.Start),
+                RangeEnd = ToFullKey(range.End),
+                KeysOnly = keysOnly,
+            },
+        };
+
+    private async Task<bool> CommitAsync(TxnRequest request) =>
+        (await etcd.CallAsync((server, call) => new KV.KVClient(server).TxnAsync(request, call))).Succeeded;
+
+    private ByteString ToFullKey(string name) => ByteString.CopyFromUtf8(prefix + name);
+}

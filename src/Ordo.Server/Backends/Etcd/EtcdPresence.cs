@@ -1,0 +1,88 @@
+using Grpc.Core;
+using Ordo.Primitives;
+using Ordo.Replication;
+using Ordo.Server.Runtime;
+
+namespace Ordo.Server.Backends.Etcd;
+
+/// <summary>What members know of each other through etcd: who runs, how far each is, and who makes the age.</summary>
+/// <remarks>Each has a lease, with which its keys go when it has ended.</remarks>
+internal sealed class EtcdPresence(EtcdConnection etcd, EtcdKeyStore keys, LogBackendContext context)
+{
+    private const int LeaseSeconds = 5;
+
+    private readonly MemberId _self = context.Handshake.From;
+    private readonly Dictionary<string, long> _handshakeRevisions = [];
+    private long _leaseId;
+
+    /// <summary>What the member said last of itself.</summary>
+    public MemberStatus? LocalStatus { get; set; }
+
+    /// <summary>Gives the member what the others say, as if it were connected to them.</summary>
+    public void PostPeerUpdates(KeyReadResult result)
+    {
+        foreach (
+            var peer in context
+                .Handshake.Configuration!.Members.Select(entry => entry.Id)
+                .Where(id => id != _self && id != BootstrapMachine.ExternalBackendId)
+        )
+        {
+            if (
+                result[$"members/{peer}"] is { } handshake
+                && _handshakeRevisions.GetValueOrDefault(handshake.Name) != handshake.ModRevision
+            )
+            {
+                _handshakeRevisions[handshake.Name] = handshake.ModRevision;
+                context.Post(new HandshakeInput(handshake.Handshake));
+            }
+
+            context.Post(
+                result[$"status/{peer}"] is { } status
+                    ? new PeerMessageInput(peer, status.DecodeMessage<MemberStatus>())
+                    : new PeerDisconnectedInput(peer)
+            );
+        }
+    }
+
+    /// <summary>
+    /// Shows that the member runs, and gives whether it makes the age. Two that do so for a moment do no harm.
+    /// </summary>
+    public async Task<bool> PublishAsync(KeyReadResult result)
+    {
+        try
+        {
+            if (_leaseId == 0 || await etcd.KeepAliveAsync(_leaseId) is { TTL: <= 0 })
+            {
+                _leaseId = (
+                    await etcd.CallAsync(
+                        (server, call) =>
+                            new Lease.LeaseClient(server).LeaseGrantAsync(
+                                new LeaseGrantRequest { TTL = LeaseSeconds },
+                                call
+                            )
+                    )
+                ).ID;
+            }
+
+            var published = result[$"status/{_self}"];
+            if (
+                LocalStatus is { } status
+                && (
+                    published?.Lease != _leaseId
+                    || published.DecodeMessage<MemberStatus>().AppliedIndex != status.AppliedIndex
+                )
+            )
+            {
+                await keys.WriteAsync(keys.Put($"status/{_self}", StoredKey.EncodeMessage(status), _leaseId));
+            }
+
+            return result["age"] is { } clockOwner
+                ? clockOwner.Lease == _leaseId
+                : await keys.WriteIfAsync(keys.IfAbsent("age"), keys.Put("age", $"{_self}", _leaseId));
+        }
+        catch (RpcException failure) when (failure.StatusCode == StatusCode.NotFound)
+        {
+            return false; // The lease has ended before it was used.
+        }
+    }
+}

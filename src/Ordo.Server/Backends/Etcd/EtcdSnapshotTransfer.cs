@@ -1,0 +1,133 @@
+using Ordo.Primitives;
+using Ordo.Raft;
+using Ordo.Replication;
+using Ordo.Server.Runtime;
+using Ordo.Storage;
+
+namespace Ordo.Server.Backends.Etcd;
+
+/// <summary>
+/// Whoever comes when the log is cut gets the snapshot of another member, through etcd, which both reach for certain.
+/// </summary>
+internal sealed class EtcdSnapshotTransfer(
+    EtcdKeyStore keys,
+    SynchronizedEtcdLeader etcdLeader,
+    LogBackendContext context
+)
+{
+    private readonly MemberId _self = context.Handshake.From;
+
+    private string RequestKey => $"wanted/{_self}";
+
+    /// <summary>
+    /// Tells where the snapshot ends with which the member begins, whatever was told before: it needs no other one.
+    /// </summary>
+    public Task ResetTransferKeysAsync() =>
+        keys.WriteAsync(
+            keys.Put($"covered/{_self}", etcdLeader.Query(leader => leader.SnapshotRevision)),
+            keys.Delete(RequestKey),
+            keys.Delete($"snapshot/{_self}/")
+        );
+
+    /// <summary>Asks for a snapshot, and gives it to the member.</summary>
+    public async Task ReceiveAsync(CancellationToken stop)
+    {
+        await keys.WriteAsync(keys.Put(RequestKey, ""));
+        while (
+            (await keys.ReadAsync(RequestKey))[RequestKey]?.Text is not { Length: > 0 } sender
+            || !await TryInstallAsync(sender)
+        )
+        {
+            await Task.Delay(EtcdBackend.MaintenanceInterval, stop);
+        }
+
+        await ResetTransferKeysAsync();
+    }
+
+    /// <summary>Lays the newest snapshot out for each member that asks.</summary>
+    /// <param name="freeBytes">How many bytes etcd may take.</param>
+    public async Task ServeRequestsAsync(KeyReadResult result, long freeBytes)
+    {
+        foreach (var request in result.WithPrefix("wanted/").Where(request => request.Value.IsEmpty))
+        {
+            if (etcdLeader.Query(leader => leader.SnapshotRevision) < result.LogStartRevision)
+            {
+                context.Post(new SnapshotDueInput()); // It is lent the next time.
+                return;
+            }
+
+            try
+            {
+                await UploadAsync(request, freeBytes);
+            }
+            catch (CorruptFileException corruption)
+            {
+                context.Post(new CorruptionInput(corruption.Summary)); // It is written anew, and lent the next time.
+            }
+        }
+    }
+
+    /// <summary>False when the member has not taken all of it: a disk without room forgets what it has.</summary>
+    private async Task<bool> TryInstallAsync(string sender)
+    {
+        for (var offset = 0L; offset < long.MaxValue; )
+        {
+            if ((await keys.ReadAsync($"snapshot/{_self}/{sender}/{offset:x16}")).Keys is not [var stored])
+            {
+                await keys.WriteAsync(keys.Put(RequestKey, "")); // A lender whose answer was lost has taken it back.
+                return false;
+            }
+
+            var chunk = stored.DecodeMessage<SnapshotChunk>();
+            if (chunk.Bytes.IsEmpty)
+            {
+                throw new MemberInvariantException(
+                    $"The state of this cluster takes {(chunk.TotalBytes + 1023) >> 10} KiB, and etcd has no room to pass it on. Raise etcd:maxBytes for all members while this one comes."
+                );
+            }
+
+            etcdLeader.Update(leader => leader.SendSnapshotChunk(chunk));
+            offset = offset + chunk.Bytes.Length < chunk.TotalBytes ? offset + chunk.Bytes.Length : long.MaxValue;
+            if (!await etcdLeader.WaitUntilAsync(leader => leader.InstalledSnapshotBytes >= offset))
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
+
+    private async Task UploadAsync(StoredKey request, long freeBytes)
+    {
+        var chunkPrefix = $"snapshot/{request.Name["wanted/".Length..]}/{_self}/";
+        await keys.WriteAsync(keys.Delete(chunkPrefix));
+        foreach (var part in context.ReadSnapshot())
+        {
+            var fits = 2 * part.TotalBytes <= freeBytes;
+            await keys.WriteAsync(
+                keys.Put(
+                    $"{chunkPrefix}{part.Offset:x16}",
+                    StoredKey.EncodeMessage(
+                        new SnapshotChunk(
+                            part.Term,
+                            part.Index,
+                            part.Term,
+                            part.Offset,
+                            part.TotalBytes,
+                            fits ? part.Bytes : default
+                        )
+                    )
+                )
+            );
+            if (!fits)
+            {
+                break;
+            }
+        }
+
+        if (!await keys.WriteIfAsync(keys.IfUnchanged(request), keys.Put(request.Name, $"{_self}")))
+        {
+            await keys.WriteAsync(keys.Delete(chunkPrefix)); // Somebody else was quicker.
+        }
+    }
+}

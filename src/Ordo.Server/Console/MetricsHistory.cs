@@ -1,0 +1,154 @@
+using System.Diagnostics.Metrics;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Routing;
+using Ordo.Server.Access;
+using Ordo.Server.Http;
+using Ordo.StateMachine;
+
+namespace Ordo.Server.WebConsole;
+
+/// <summary>
+/// The last hour as this member saw it, for the charts of its page: a sample each ten seconds, kept in memory.
+/// </summary>
+/// <remarks>It listens to the member's meter, as any program could.</remarks>
+internal sealed class MetricsHistory : IDisposable
+{
+    private const int MaxSamples = 360;
+    private static readonly TimeSpan SampleInterval = TimeSpan.FromSeconds(10);
+
+    private readonly TimeProvider _time;
+    private readonly MeterListener _listener = new();
+    private readonly ITimer _timer;
+    private readonly LatencyHistogram _latencies = new();
+    private readonly Lock _lock = new();
+    private readonly Queue<Sample> _samples = new(MaxSamples);
+    private readonly Dictionary<string, long> _currentValues = new()
+    {
+        [IdsMetric] = 0,
+        [MessagesMetric] = 0,
+        [LeaderMetric] = 0,
+    };
+    private (long Timestamp, long Ids, long Messages) _previous;
+
+    private const string IdsMetric = "ordo.ids";
+    private const string MessagesMetric = "ordo.messages";
+    private const string LeaderMetric = "ordo.leader";
+    private const string DurationMetric = "ordo.request.duration";
+
+    public MetricsHistory(Meter meter, TimeProvider time)
+    {
+        _time = time;
+        _listener.InstrumentPublished = (instrument, listener) =>
+        {
+            if (
+                instrument.Meter == meter
+                && (_currentValues.ContainsKey(instrument.Name) || instrument.Name == DurationMetric)
+            )
+            {
+                listener.EnableMeasurementEvents(instrument);
+            }
+        };
+        _listener.SetMeasurementEventCallback<double>((_, seconds, _, _) => _latencies.Add(seconds));
+        _listener.SetMeasurementEventCallback<long>(
+            (instrument, value, _, _) => _currentValues[instrument.Name] = value
+        );
+        _listener.Start();
+        _previous.Timestamp = time.GetTimestamp();
+        _timer = time.CreateTimer(_ => RecordSample(), null, SampleInterval, SampleInterval);
+    }
+
+    /// <summary>
+    /// What happened within ten seconds, a second; and the times in milliseconds, null when nobody asked for anything.
+    /// </summary>
+    /// <param name="Leader">Who led at their end; 0 for nobody.</param>
+    private sealed record Sample(
+        double IdsPerSecond,
+        double MessagesPerSecond,
+        double? P50Ms,
+        double? P99Ms,
+        int Leader
+    );
+
+    /// <summary>The page reads it, and nobody else: it may change with the page.</summary>
+    public void Map(IEndpointRouteBuilder routes) =>
+        routes.MapGet("/status.json", HandleAsync).RequirePermission(Permission.None);
+
+    public void Dispose()
+    {
+        _timer.Dispose();
+        _listener.Dispose();
+    }
+
+    private void RecordSample()
+    {
+        lock (_lock)
+        {
+            (_currentValues[IdsMetric], _currentValues[MessagesMetric], _currentValues[LeaderMetric]) = (
+                _previous.Ids,
+                _previous.Messages,
+                0
+            ); // A member that takes no part tells none of them.
+            _listener.RecordObservableInstruments();
+            var (timestamp, seconds) = (_time.GetTimestamp(), _time.GetElapsedTime(_previous.Timestamp).TotalSeconds);
+            var latency = _latencies.GetPercentilesAndReset();
+            if (_samples.Count == MaxSamples)
+            {
+                _samples.Dequeue();
+            }
+
+            _samples.Enqueue(
+                new Sample(
+                    GetCounterDelta(_currentValues[IdsMetric], _previous.Ids) / seconds,
+                    GetCounterDelta(_currentValues[MessagesMetric], _previous.Messages) / seconds,
+                    latency?.P50Ms,
+                    latency?.P99Ms,
+                    (int)_currentValues[LeaderMetric]
+                )
+            );
+            _previous = (timestamp, _currentValues[IdsMetric], _currentValues[MessagesMetric]);
+        }
+    }
+
+    /// <summary>A member that begins anew in its process counts from 0 again.</summary>
+    private static double GetCounterDelta(double current, double previous) =>
+        current < previous ? current : current - previous;
+
+    internal Task HandleAsync(HttpContext context)
+    {
+        List<Sample> samples;
+        lock (_lock)
+        {
+            samples = [.. _samples];
+        }
+
+        JsonResponse.Write(context.Response, writer =>
+        {
+            writer.WriteNumber("everyMs", SampleInterval.TotalMilliseconds);
+            WriteSeries("ids", sample => sample.IdsPerSecond);
+            WriteSeries("messages", sample => sample.MessagesPerSecond);
+            WriteSeries("p50Ms", sample => sample.P50Ms);
+            WriteSeries("p99Ms", sample => sample.P99Ms);
+            WriteSeries("leader", sample => sample.Leader);
+
+            void WriteSeries(string name, Func<Sample, double?> value)
+            {
+                writer.WriteStartArray(name);
+                foreach (var sample in samples)
+                {
+                    if (value(sample) is { } number)
+                    {
+                        writer.WriteNumberValue(Math.Round(number, 2));
+                    }
+                    else
+                    {
+                        writer.WriteNullValue();
+                    }
+                }
+
+                writer.WriteEndArray();
+            }
+        });
+        return Task.CompletedTask;
+    }
+}

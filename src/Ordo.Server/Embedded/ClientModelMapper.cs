@@ -1,0 +1,106 @@
+using Ordo.Client;
+using Ordo.Server.Http;
+using Ordo.StateMachine;
+
+namespace Ordo.Server.Embedded;
+
+/// <summary>What the state holds, in the words of the client library.</summary>
+internal static class ClientModelMapper
+{
+    public static SequenceInfo ToSequenceInfo(in SequenceState sequence) =>
+        new(
+            sequence.Name,
+            sequence.Start,
+            sequence.Step,
+            sequence.LastId,
+            TimeSpan.FromMilliseconds(sequence.KeyRetentionMs)
+        );
+
+    public static SequenceInfo ToSequenceInfo(string name, in CommandResult result) =>
+        new(
+            name,
+            result.SequenceStart,
+            result.Step,
+            result.LastValue,
+            TimeSpan.FromMilliseconds(result.KeyRetentionMs)
+        );
+
+    public static IdRange ToIdRange(in CommandResult result) =>
+        new(result.FirstValue, result.LastValue, result.Step)
+        {
+            IsReplayed = result.IsReplayedByKey,
+            KeyExpiresAt = result.KeyExpiresAtMs == 0 ? null : ToDateTimeOffset(result.KeyExpiresAtMs),
+            DocumentDate = result.Template?.Date,
+            FormattedNumbers = result.Template is { } form
+                ? [.. form.FormatRange(result.FirstValue, result.LastValue)]
+                : [],
+        };
+
+    public static IdRange ToIdRange(in IdempotencyKeyInfo key) =>
+        ToIdRange(
+            new CommandResult
+            {
+                FirstValue = key.FirstId,
+                LastValue = key.LastId,
+                Step = key.Step,
+                IsReplayedByKey = true,
+                KeyExpiresAtMs = key.ExpiresAtMs,
+                Template = key.Template,
+            }
+        );
+
+    /// <summary>A key that would expire after the year 9999 says the end of it.</summary>
+    private static DateTimeOffset ToDateTimeOffset(long unixMs) =>
+        DateTimeOffset.FromUnixTimeMilliseconds(Math.Min(unixMs, CommandCodec.MaxTimeMs));
+
+    public static TopicInfo ToTopicInfo(TopicDescription topic) =>
+        new(
+            topic.Name,
+            topic.Id,
+            topic.FirstOffset,
+            topic.LastOffset,
+            topic.Bytes,
+            ToClientRetention(topic.Retention),
+            topic.CheckpointOffset,
+            topic.Consumers
+        );
+
+    /// <summary>Throws what a reader is told who cannot go on.</summary>
+    public static void ThrowIfReadFailed(TopicPage page, string topic)
+    {
+        if (page.Kind == TopicPageKind.TopicNotFound)
+        {
+            throw new OrdoRejectedException(OrdoErrorCode.TopicNotFound, CommandProblems.UnknownTopic(topic).Detail);
+        }
+
+        if (page.Kind == TopicPageKind.OffsetOutOfRange)
+        {
+            throw new OrdoOffsetOutOfRangeException(
+                page.CheckpointOffset,
+                new Client.TopicCursor(page.NextCursor.NextOffset, page.TopicId),
+                CommandProblems.OffsetOutOfRange(page, topic).Detail
+            );
+        }
+    }
+
+    public static ReadOnlyMemory<byte> ConcatenateParts(IReadOnlyList<ReadOnlyMemory<byte>> parts)
+    {
+        var bytes = new byte[parts.Sum(static part => part.Length)];
+        var position = 0;
+        foreach (var part in parts)
+        {
+            part.CopyTo(bytes.AsMemory(position));
+            position += part.Length;
+        }
+
+        return bytes;
+    }
+
+    private static Client.TopicRetention ToClientRetention(StateMachine.TopicRetention retention) =>
+        new(
+            retention.MaxMessages == 0 ? null : retention.MaxMessages,
+            retention.MaxBytes == 0 ? null : retention.MaxBytes,
+            retention.MaxAgeMs == 0 ? null : TimeSpan.FromMilliseconds(retention.MaxAgeMs),
+            retention.RequireCheckpoint
+        );
+}

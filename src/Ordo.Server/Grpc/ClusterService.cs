@@ -1,0 +1,96 @@
+using Grpc.Core;
+using Ordo.Protocol.V1;
+using Ordo.Replication;
+using Ordo.Server.Access;
+using Ordo.Server.Http;
+using Ordo.Server.Runtime;
+using Ordo.StateMachine;
+using Member = Ordo.Protocol.V1.Member;
+
+namespace Ordo.Server.Grpc;
+
+/// <summary><c>ordo.v1.Cluster</c>: the members as this one sees them.</summary>
+internal sealed class ClusterService(MemberHost host, int selfId, TimeSpan deadline) : Cluster.ClusterBase
+{
+    public override async Task<TransferLeaderReply> TransferLeader(
+        TransferLeaderRequest request,
+        ServerCallContext context
+    )
+    {
+        var caller = Caller.From(context.GetHttpContext());
+        GrpcFrontEnd.ThrowIfProblem(await caller.AuthorizeAsync(Permission.Admin, "", deadline));
+        int? target = request.To == 0 ? null : (int)request.To;
+        if (target is { } targetId && (await host.GetClusterStatusAsync()).Members.All(member => member.Id != targetId))
+        {
+            throw GrpcError.Invalid($"There is no member {target}.").ToException();
+        }
+
+        var leader = await host.TransferLeaderAsync(target);
+        return TransferLeaderEndpoint.GetTransferProblem(target, selfId, leader) is not { } problem
+            ? new TransferLeaderReply { Leader = (uint)leader! }
+            : throw new GrpcError(
+                new Status(leader is null ? StatusCode.Unavailable : StatusCode.Aborted, problem.Detail),
+                problem.Code
+            ).ToException();
+    }
+
+    public override async Task<ChangeMembersReply> ChangeMembers(
+        ChangeMembersRequest request,
+        ServerCallContext context
+    )
+    {
+        var caller = Caller.From(context.GetHttpContext());
+        GrpcFrontEnd.ThrowIfProblem(await MembershipEndpoint.AuthorizeAsync(caller, deadline));
+        var changeRequest = request.ChangeCase switch
+        {
+            ChangeMembersRequest.ChangeOneofCase.Add => new MembershipEndpoint.ChangeRequest(
+                request.Add,
+                IsLearner: false,
+                Change: null
+            ),
+            ChangeMembersRequest.ChangeOneofCase.AddLearner => new MembershipEndpoint.ChangeRequest(
+                request.AddLearner,
+                IsLearner: true,
+                Change: null
+            ),
+            ChangeMembersRequest.ChangeOneofCase.Promote => ToRequest(
+                new MembershipChange.Promote((int)request.Promote)
+            ),
+            ChangeMembersRequest.ChangeOneofCase.Remove => ToRequest(new MembershipChange.Remove((int)request.Remove)),
+            ChangeMembersRequest.ChangeOneofCase.Replace => ToRequest(
+                new MembershipChange.Replace((int)request.Replace)
+            ),
+            _ => throw GrpcError.Invalid("The request names no change.").ToException(),
+        };
+        var (member, failure) = await changeRequest.ExecuteAsync(host, caller.Principal, deadline);
+        return failure is { } failed
+            ? throw GrpcError.From(failed).ToException()
+            : new ChangeMembersReply { Member = (uint)member };
+
+        static MembershipEndpoint.ChangeRequest ToRequest(MembershipChange change) =>
+            new(AddressToAdd: null, IsLearner: false, change);
+    }
+
+    public override async Task<DescribeReply> Describe(DescribeRequest request, ServerCallContext context)
+    {
+        var cluster = await host.GetClusterStatusAsync();
+        return new DescribeReply
+        {
+            Leader = (uint)(cluster.Leader ?? 0),
+            Term = cluster.Term,
+            AnsweredBy = (uint)selfId,
+            ClusterId = cluster.Id?.ToString() ?? "",
+            Members =
+            {
+                cluster.Members.Select(member => new Member
+                {
+                    Id = (uint)member.Id,
+                    Role = member.Role,
+                    Voter = member.Voter,
+                    Applied = member.Applied,
+                    Address = member.Address,
+                }),
+            },
+        };
+    }
+}

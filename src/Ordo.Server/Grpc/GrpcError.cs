@@ -1,0 +1,96 @@
+using Grpc.Core;
+using Microsoft.AspNetCore.Http;
+using Ordo.Replication;
+using Ordo.Server.Http;
+using Ordo.StateMachine;
+
+namespace Ordo.Server.Grpc;
+
+/// <summary>
+/// Why a call got no result, as gRPC says it: the status, and a word for programs; both are those of the HTTP face.
+/// </summary>
+internal readonly record struct GrpcError(Status Status, string Reason)
+{
+    private const string ReasonTrailer = "ordo-reason";
+
+    public static GrpcError From(in CommandResult result, Command command)
+    {
+        var problem = CommandProblems.FromResult(result, command);
+        return new GrpcError(new Status(ToStatusCode(result.Status, problem.Status), problem.Detail), problem.Code);
+    }
+
+    /// <summary>Not done is UNAVAILABLE, unknown is DEADLINE_EXCEEDED (PROMISES 15).</summary>
+    public static GrpcError From(in Failure failure) =>
+        failure.Kind switch
+        {
+            FailureKind.Unavailable => new GrpcError(new Status(StatusCode.Unavailable, failure.Reason), "not-done"),
+            FailureKind.Rejected => new GrpcError(new Status(StatusCode.FailedPrecondition, failure.Reason), "refused"),
+            _ => new GrpcError(new Status(StatusCode.DeadlineExceeded, failure.Reason), "unknown"),
+        };
+
+    /// <summary>Converts the reason why a call was not authorized.</summary>
+    public static GrpcError From(in Problem problem) =>
+        new(
+            new Status(
+                problem.Status switch
+                {
+                    StatusCodes.Status401Unauthorized => StatusCode.Unauthenticated,
+                    StatusCodes.Status403Forbidden => StatusCode.PermissionDenied,
+                    _ => StatusCode.Unavailable,
+                },
+                problem.Detail
+            ),
+            problem.Code
+        );
+
+    public static GrpcError MemberStopping =>
+        From(new Failure(FailureKind.Unavailable, "This member is stopping. Send the request to another member."));
+
+    /// <summary>Why a topic cannot be read on from a place.</summary>
+    public static GrpcError From(TopicPage page, string topic)
+    {
+        if (page.Kind == TopicPageKind.TopicNotFound)
+        {
+            return NotFound("unknown-topic", CommandProblems.UnknownTopic(topic).Detail);
+        }
+
+        var problem = CommandProblems.OffsetOutOfRange(page, topic);
+        return new GrpcError(new Status(StatusCode.OutOfRange, problem.Detail), problem.Code)
+        {
+            ExtraTrailers = new Metadata
+            {
+                { "ordo-checkpoint", $"{page.CheckpointOffset}" },
+                { "ordo-next", $"{page.NextCursor.NextOffset}" },
+                { "ordo-topic", $"{page.TopicId}" },
+            },
+        };
+    }
+
+    public static GrpcError Invalid(string detail) => new(new Status(StatusCode.InvalidArgument, detail), "invalid");
+
+    public static GrpcError NotFound(string reason, string detail) =>
+        new(new Status(StatusCode.NotFound, detail), reason);
+
+    /// <summary>What else programs are told.</summary>
+    private Metadata? ExtraTrailers { get; init; }
+
+    public RpcException ToException()
+    {
+        var trailers = ExtraTrailers ?? [];
+        trailers.Add(ReasonTrailer, Reason);
+        return new RpcException(Status, trailers);
+    }
+
+    private static StatusCode ToStatusCode(CommandStatus status, int httpStatus) =>
+        (status, httpStatus) switch
+        {
+            (CommandStatus.ConfigurationMismatch, _) => StatusCode.AlreadyExists,
+            (CommandStatus.SequenceExhausted, _) => StatusCode.OutOfRange,
+            (_, StatusCodes.Status404NotFound) => StatusCode.NotFound,
+            (_, StatusCodes.Status401Unauthorized) => StatusCode.Unauthenticated,
+            (_, StatusCodes.Status403Forbidden) => StatusCode.PermissionDenied,
+            (_, StatusCodes.Status503ServiceUnavailable or StatusCodes.Status429TooManyRequests) =>
+                StatusCode.ResourceExhausted,
+            _ => StatusCode.FailedPrecondition,
+        };
+}

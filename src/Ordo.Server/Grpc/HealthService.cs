@@ -1,0 +1,60 @@
+using Grpc.Core;
+using Grpc.Health.V1;
+using Ordo.Protocol.V1;
+using Ordo.Server.Runtime;
+using static Grpc.Health.V1.HealthCheckResponse.Types;
+
+namespace Ordo.Server.Grpc;
+
+/// <summary>
+/// <c>grpc.health.v1.Health</c>: what <c>/health/ready</c> says, looked up only when somebody asks or watches.
+/// </summary>
+internal sealed class HealthService(MemberHost host, CancellationToken stopping) : Health.HealthBase
+{
+    private static readonly string[] KnownServices =
+    [
+        "",
+        Sequences.Descriptor.FullName,
+        Topics.Descriptor.FullName,
+        Cluster.Descriptor.FullName,
+    ];
+
+    public override async Task<HealthCheckResponse> Check(HealthCheckRequest request, ServerCallContext context) =>
+        await GetStatusAsync(request.Service) switch
+        {
+            ServingStatus.ServiceUnknown => throw new RpcException(
+                new Status(StatusCode.NotFound, $"There is no service '{request.Service}' here.")
+            ),
+            var status => new HealthCheckResponse { Status = status },
+        };
+
+    /// <summary>Tells each change, and ends with the member.</summary>
+    public override async Task Watch(
+        HealthCheckRequest request,
+        IServerStreamWriter<HealthCheckResponse> responseStream,
+        ServerCallContext context
+    )
+    {
+        using var linkedSource = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, stopping);
+        var lastSentStatus = ServingStatus.Unknown;
+        while (!linkedSource.IsCancellationRequested)
+        {
+            var status = await GetStatusAsync(request.Service);
+            if (status != lastSentStatus)
+            {
+                await responseStream.WriteAsync(
+                    new HealthCheckResponse { Status = lastSentStatus = status },
+                    context.CancellationToken
+                );
+            }
+
+            await Task.Delay(host.ElectionTimeout, linkedSource.Token)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    private async Task<ServingStatus> GetStatusAsync(string service) =>
+        !KnownServices.Contains(service) ? ServingStatus.ServiceUnknown
+        : await ReadinessCheck.GetNotReadyReasonAsync(host) is null ? ServingStatus.Serving
+        : ServingStatus.NotServing;
+}

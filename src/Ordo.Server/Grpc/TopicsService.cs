@@ -1,0 +1,269 @@
+using Google.Protobuf;
+using Grpc.Core;
+using Ordo.Protocol.V1;
+using Ordo.StateMachine;
+using TopicRetention = Ordo.StateMachine.TopicRetention;
+
+namespace Ordo.Server.Grpc;
+
+/// <summary><c>ordo.v1.Topics</c>, as proto/ordo/v1/topics.proto has it.</summary>
+[BindServiceMethod(typeof(TopicsService), nameof(BindService))]
+internal sealed class TopicsService(SequencesService sequences, GrpcFrontEnd frontEnd, CancellationToken stopping)
+    : Topics.TopicsBase
+{
+    public static void BindService(ServiceBinderBase binder, Topics.TopicsBase? service) =>
+        Topics.BindService(new ValidatingServiceBinder(binder), service);
+
+    /// <summary>What a publication is in the order. Its data is not copied before it stands there.</summary>
+    public static PublishCommand ToCommand(NextItem item) =>
+        ToCommand(
+            item.Name,
+            item.Message is { } message ? [ToMessageContent(message)] : ToMessageContents(item.Publication),
+            item.MustExist,
+            item.Key
+        );
+
+    public override async Task<PublishReply> Publish(PublishRequest request, ServerCallContext context)
+    {
+        var command = ToCommand(request.Topic, ToMessageContents(request.Publication), request.MustExist, request.Key);
+        var result = await frontEnd.SubmitAsync(command, request.Session, context);
+        return new PublishReply
+        {
+            First = result.FirstValue,
+            Last = result.LastValue,
+            KeyExpiresMs = result.KeyExpiresAtMs,
+            Repeated = result.IsReplayedByKey,
+        };
+    }
+
+    public override Task PublishStream(
+        IAsyncStreamReader<NextFrame> requestStream,
+        IServerStreamWriter<NextReplyFrame> responseStream,
+        ServerCallContext context
+    ) => sequences.NextStream(requestStream, responseStream, context);
+
+    public override async Task Subscribe(
+        SubscribeRequest request,
+        IServerStreamWriter<MessageFrame> responseStream,
+        ServerCallContext context
+    )
+    {
+        await GrpcFrontEnd.RequirePermissionAsync(Permission.Read, request.Topic, context);
+        GrpcFrontEnd.ThrowIfInvalid(
+            TopicRules.ValidateName(request.Topic)
+                ?? (request.Next == 0 ? null : TopicRules.ValidateOffset(request.Next))
+        );
+        using var linkedSource = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, stopping);
+        var reader = new TopicReader(
+            frontEnd.Host,
+            request.Topic,
+            new TopicCursor(request.TopicId, request.Next),
+            frontEnd.GetTimeout(context)
+        )
+        {
+            WaitsForTopic = request.WaitForTopic,
+        };
+        try
+        {
+            await SendPagesAsync(reader, responseStream, context, linkedSource.Token);
+        }
+        catch (OperationCanceledException) when (stopping.IsCancellationRequested)
+        {
+            throw GrpcError.MemberStopping.ToException();
+        }
+    }
+
+    public override async Task<Topic> Set(SetTopicRequest request, ServerCallContext context)
+    {
+        var retention = request.Limits is { } requested
+            ? new TopicRetention(requested.MaxMessages, requested.MaxBytes, requested.MaxAgeMs, requested.OnlyCovered)
+            : default;
+        var result = await frontEnd.SubmitAsync(
+            new SetTopicCommand(request.Name, retention, request.Change),
+            request.Session,
+            context
+        );
+        var topic = await GetTopicAsync(request.Name, ReadLevel.Local, context);
+        topic.Existed = result.AlreadyExisted;
+        return topic;
+    }
+
+    public override Task<Topic> Get(GetTopicRequest request, ServerCallContext context) =>
+        GetTopicAsync(request.Name, request.Level, context);
+
+    public override async Task<ListTopicsReply> List(ListRequest request, ServerCallContext context)
+    {
+        var limit = GrpcFrontEnd.GetPageSize(request);
+        return new ListTopicsReply
+        {
+            Topics =
+            {
+                (
+                    await frontEnd.ReadAsync(
+                        "",
+                        state => state.Topics.List(request.After, limit),
+                        request.Level,
+                        context
+                    )
+                ).Select(ToDto),
+            },
+        };
+    }
+
+    public override async Task<RemoveReply> Remove(RemoveRequest request, ServerCallContext context)
+    {
+        await frontEnd.SubmitAsync(new RemoveTopicCommand(request.Name), request.Session, context);
+        return new RemoveReply();
+    }
+
+    public override async Task<MoveReaderReply> MoveReader(MoveReaderRequest request, ServerCallContext context)
+    {
+        await frontEnd.SubmitAsync(
+            new SetConsumerOffsetCommand(request.Topic, request.Reader, request.Next, request.Back, request.TopicId),
+            request.Session,
+            context
+        );
+        return new MoveReaderReply();
+    }
+
+    public override async Task<SkipReply> Skip(SkipRequest request, ServerCallContext context)
+    {
+        await frontEnd.SubmitAsync(
+            new SkipMessageCommand(request.Topic, request.Offset, request.TopicId),
+            request.Session,
+            context
+        );
+        return new SkipReply();
+    }
+
+    public override async Task<SaveCheckpointReply> SaveCheckpoint(
+        SaveCheckpointRequest request,
+        ServerCallContext context
+    )
+    {
+        await GrpcFrontEnd.RequirePermissionAsync(Permission.Write, request.Topic, context);
+        GrpcFrontEnd.ThrowIfInvalid(
+            request.Part > int.MaxValue ? $"part is {request.Part}; allowed: 0 to {int.MaxValue}." : null
+        );
+        Command command =
+            request.WhatCase == SaveCheckpointRequest.WhatOneofCase.Offset
+                ? new SealCheckpointCommand(
+                    request.Topic,
+                    request.Upload,
+                    (int)request.Part,
+                    request.Offset,
+                    request.TopicId
+                )
+                : new CheckpointPartCommand(request.Topic, request.Upload, (int)request.Part, request.Data.Memory);
+        await frontEnd.SubmitAsync(command, request.Session, context);
+        return new SaveCheckpointReply();
+    }
+
+    public override async Task<CheckpointPart> LoadCheckpoint(LoadCheckpointRequest request, ServerCallContext context)
+    {
+        var found = await frontEnd.ReadAsync(
+            request.Topic,
+            state => (state.Topics.Find(request.Topic), state.Topics.FindCheckpoint(request.Topic, request.Offset)),
+            ReadLevel.Linearizable,
+            context,
+            TopicRules.ValidateName(request.Topic)
+        );
+        GrpcFrontEnd.ThrowIfProblem(
+            RequestMemoryLimiter.Reserve(context.GetHttpContext(), TopicRules.MaxCheckpointPartBytes)
+        );
+        return found switch
+        {
+            (null, _) => throw GrpcError
+                .NotFound("unknown-topic", $"There is no topic '{request.Topic}'.")
+                .ToException(),
+            (_, { } checkpoint) when request.Part < checkpoint.Parts.Count => new CheckpointPart
+            {
+                TopicId = checkpoint.TopicId,
+                Offset = checkpoint.Offset,
+                Parts = (uint)checkpoint.Parts.Count,
+                Data = UnsafeByteOperations.UnsafeWrap(checkpoint.Parts[(int)request.Part]),
+            },
+            _ => throw GrpcError
+                .NotFound("no-message", $"The topic '{request.Topic}' has no such checkpoint.")
+                .ToException(),
+        };
+    }
+
+    private static PublishCommand ToCommand(string topic, MessageContent[] messages, bool mustExist, string key) =>
+        new(topic, messages, !mustExist, key.Length == 0 ? null : key);
+
+    private static MessageContent[] ToMessageContents(Publication? publication) =>
+        publication is null ? [] : [.. publication.Messages.Select(ToMessageContent)];
+
+    private static MessageContent ToMessageContent(NewMessage message) => new(message.Data.Memory, message.Type);
+
+    private static Message ToDto(StoredMessage message) =>
+        new()
+        {
+            Offset = message.Offset,
+            TimeMs = message.TimeMs,
+            Type = message.ContentType,
+            Data = UnsafeByteOperations.UnsafeWrap(message.Data), // The state never writes there again.
+            Skipped = message.IsSkipped,
+        };
+
+    private static Topic ToDto(TopicDescription topic) =>
+        new()
+        {
+            Name = topic.Name,
+            Id = topic.Id,
+            First = topic.FirstOffset,
+            Last = topic.LastOffset,
+            Bytes = topic.Bytes,
+            Limits = new Protocol.V1.TopicLimits
+            {
+                MaxMessages = topic.Retention.MaxMessages,
+                MaxBytes = topic.Retention.MaxBytes,
+                MaxAgeMs = topic.Retention.MaxAgeMs,
+                OnlyCovered = topic.Retention.RequireCheckpoint,
+            },
+            Checkpoint = topic.CheckpointOffset,
+            Readers = { topic.Consumers.ToDictionary() },
+        };
+
+    private static async Task SendPagesAsync(
+        TopicReader reader,
+        IServerStreamWriter<MessageFrame> responseStream,
+        ServerCallContext context,
+        CancellationToken cancellation
+    )
+    {
+        while (true)
+        {
+            var page = await ReadPageAsync(reader, cancellation);
+            await GrpcFrontEnd.RequirePermissionAsync(Permission.Read, reader.Topic, context); // It may have been taken since.
+            var frame = new MessageFrame { TopicId = page.TopicId };
+            foreach (var message in page.Messages)
+            {
+                frame.Messages.Add(ToDto(message));
+            }
+
+            using (
+                await RequestMemoryLimiter.ReserveAsync(context.GetHttpContext(), frame.CalculateSize(), cancellation)
+            )
+            {
+                await responseStream.WriteAsync(frame, cancellation);
+            }
+        }
+    }
+
+    private static async Task<TopicPage> ReadPageAsync(TopicReader reader, CancellationToken cancellation)
+    {
+        var outcome = await reader.ReadNextPageAsync(cancellation);
+        GrpcFrontEnd.ThrowIfFailed(outcome.Failure);
+        return outcome.Value!.Kind == TopicPageKind.Messages
+            ? outcome.Value
+            : throw GrpcError.From(outcome.Value, reader.Topic).ToException();
+    }
+
+    private async Task<Topic> GetTopicAsync(string name, ReadLevel level, ServerCallContext context) =>
+        await frontEnd.ReadAsync(name, state => state.Topics.Find(name), level, context, TopicRules.ValidateName(name))
+            is { } found
+            ? ToDto(found)
+            : throw GrpcError.NotFound("unknown-topic", $"There is no topic '{name}'.").ToException();
+}

@@ -1,0 +1,176 @@
+using System.Buffers;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Routing;
+using Ordo.Server.Access;
+using Ordo.Server.Http.OpenApi;
+using Ordo.StateMachine;
+
+namespace Ordo.Server.Http;
+
+/// <summary>
+/// <c>/v1/topics/{name}/checkpoint</c>: a state that stands for all messages up to an offset (PROMISES 20).
+/// </summary>
+internal sealed class CheckpointEndpoints(HttpFrontEnd frontEnd)
+{
+    private const string OffsetHeader = "Ordo-Offset";
+    private const string CursorHeader = "Ordo-Cursor";
+    private const string ContentType = "application/octet-stream";
+
+    public void Map(IEndpointRouteBuilder routes)
+    {
+        var name = ApiDocs.PathParameter("name", ApiSchemas.Name, "The topic.");
+        routes
+            .MapGet("/v1/topics/{name}/checkpoint", LoadAsync)
+            .WithApiDocs(
+                LoadAsync,
+                "topics",
+                "loadCheckpoint",
+                $"The newest checkpoint, as it was saved. The header {OffsetHeader} has the last offset that it "
+                    + $"covers, and {CursorHeader} has the cursor at which to continue reading.",
+                name,
+                ApiDocs.ReadLevelParameter(),
+                ApiDocs.Response(200, "The bytes.", ContentType, ApiSchemas.Bytes),
+                ApiDocs.ProblemResponses(400, 404, 503)
+            );
+        routes
+            .MapPut("/v1/topics/{name}/checkpoint", SaveAsync)
+            .RequirePermission(Permission.Write)
+            .WithMetadata(RequestBody.DisableServerSizeLimit)
+            .WithApiDocs(
+                SaveAsync,
+                "topics",
+                "saveCheckpoint",
+                "Saves a checkpoint, of 64 MiB at most. Messages for which the last two stand may go when the topic's limits say so.",
+                name,
+                ApiDocs.QueryParameter(
+                    "offset",
+                    ApiSchemas.CursorOrOffset,
+                    "Required. The cursor after the last message that the checkpoint covers, or that message's offset. "
+                        + "With a cursor, the checkpoint is rejected if the topic was recreated or restored."
+                ),
+                ApiDocs.Body(ContentType, ApiSchemas.Bytes),
+                ApiDocs.Response(204, "It was saved."),
+                ApiDocs.ProblemResponses(400, 404, 409, 413, 503, 504)
+            );
+    }
+
+    private async Task LoadAsync(HttpContext context)
+    {
+        if (
+            !TopicEndpoints.TryGetName(context, out var name)
+            || await frontEnd.ReadAsync(context, state => new CheckpointLookup(
+                state.Topics.Find(name) is not null,
+                state.Topics.FindCheckpoint(name)
+            ))
+                is not { } found
+        )
+        {
+            return;
+        }
+
+        if (RequestMemoryLimiter.Reserve(context, TopicRules.MaxCheckpointPartBytes) is { } busy)
+        {
+            busy.Write(context.Response);
+        }
+        else if (found.Checkpoint is { } checkpoint)
+        {
+            await SendAsync(context, checkpoint);
+        }
+        else if (found.HasTopic)
+        {
+            new Problem(StatusCodes.Status404NotFound, "no-checkpoint", $"The topic '{name}' has no checkpoint.").Write(
+                context.Response
+            );
+        }
+        else
+        {
+            CommandProblems.UnknownTopic(name).Write(context.Response);
+        }
+    }
+
+    private static async Task SendAsync(HttpContext context, TopicCheckpoint checkpoint)
+    {
+        context.Response.ContentType = ContentType;
+        context.Response.ContentLength = checkpoint.Parts.Sum(part => (long)part.Length);
+        context.Response.Headers[OffsetHeader] = $"{checkpoint.Offset}";
+        context.Response.Headers[CursorHeader] = CursorText.Format(
+            new TopicCursor(checkpoint.TopicId, checkpoint.Offset + 1)
+        );
+        foreach (var part in checkpoint.Parts)
+        {
+            context.Response.BodyWriter.Write(part.Span);
+            if (!await SlowClientGuard.TryFlushAsync(context, TimeProvider.System))
+            {
+                return;
+            }
+        }
+    }
+
+    private async Task SaveAsync(HttpContext context)
+    {
+        if (!TopicEndpoints.TryGetName(context, out var name))
+        {
+            return;
+        }
+
+        var text = context.Request.Query["offset"];
+        var isCursor = CursorText.TryParse(text, out var cursor);
+        var offset = cursor.NextOffset - 1;
+        if ((!isCursor && !CursorText.TryParseNumber(text, out offset)) || offset == 0)
+        {
+            Problem
+                .Invalid(
+                    $"offset is {InputText.Quote(text)}; allowed: a cursor, or a whole number from 1 to {long.MaxValue}."
+                )
+                .Write(context.Response);
+            return;
+        }
+
+        if (RequestMemoryLimiter.Reserve(context, TopicRules.MaxCheckpointPartBytes) is { } busy)
+        {
+            busy.Write(context.Response);
+            return;
+        }
+
+        var upload = new CheckpointUpload(frontEnd.Host, Caller.From(context).Principal, name, frontEnd.Deadline);
+        var outcome = await upload.AppendAsync(default); // Good as long as nothing went wrong; an empty checkpoint is one too.
+        if (
+            await RequestBody.ReadChunksAsync(context.Request, TopicRules.MaxCheckpointBytes, AppendChunkAsync) is
+            { } rejection
+        )
+        {
+            rejection.Write(context.Response);
+            return;
+        }
+
+        outcome = CheckpointUpload.IsSuccess(outcome) ? await upload.SealAsync(offset, cursor.TopicId) : outcome;
+        if (
+            await frontEnd.GetResultOrWriteProblemAsync(
+                context,
+                new SealCheckpointCommand(name, 0, 0, offset, cursor.TopicId),
+                outcome
+            )
+            is not null
+        )
+        {
+            context.Response.StatusCode = StatusCodes.Status204NoContent;
+        }
+
+        async Task<bool> AppendChunkAsync(ReadOnlySequence<byte> chunk)
+        {
+            foreach (var bytes in chunk)
+            {
+                outcome = await upload.AppendAsync(bytes);
+                if (!CheckpointUpload.IsSuccess(outcome))
+                {
+                    return false;
+                }
+            }
+
+            return true;
+        }
+    }
+
+    private sealed record CheckpointLookup(bool HasTopic, TopicCheckpoint? Checkpoint);
+}

@@ -1,0 +1,55 @@
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Routing;
+using Ordo.Server.Access;
+using Ordo.Server.Http.OpenApi;
+
+namespace Ordo.Server.Http;
+
+/// <summary><c>GET /health/live</c> and <c>GET /health/ready</c>.</summary>
+internal sealed class HealthEndpoints(HttpFrontEnd frontEnd)
+{
+    public void Map(IEndpointRouteBuilder routes)
+    {
+        routes
+            .MapGet("/health/live", HandleLivenessAsync)
+            .AllowUnauthenticated()
+            .WithApiDocs(
+                HandleLivenessAsync,
+                "health",
+                "isLive",
+                "Whether the process answers.",
+                ApiDocs.Response(200, "It does.", ApiSchemas.Health)
+            );
+        routes
+            .MapGet("/health/ready", HandleReadinessAsync)
+            .AllowUnauthenticated()
+            .WithApiDocs(
+                HandleReadinessAsync,
+                "health",
+                "isReady",
+                "Whether this member takes requests: it knows a leader and passes a barrier within an election time-out.",
+                ApiDocs.Response(200, "It does.", ApiSchemas.Health),
+                ApiDocs.ProblemResponses(503)
+            );
+    }
+
+    private Task HandleLivenessAsync(HttpContext context) => WriteStatusAsync(context, "live");
+
+    private async Task HandleReadinessAsync(HttpContext context)
+    {
+        if (await ReadinessCheck.GetNotReadyReasonAsync(frontEnd.Host) is { } reason)
+        {
+            Problem.Unavailable("not-ready", reason).Write(context.Response);
+            return;
+        }
+
+        await WriteStatusAsync(context, "ready");
+    }
+
+    private static Task WriteStatusAsync(HttpContext context, string status)
+    {
+        JsonResponse.Write(context.Response, writer => writer.WriteString("status", status));
+        return Task.CompletedTask;
+    }
+}

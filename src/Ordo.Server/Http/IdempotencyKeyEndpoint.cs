@@ -1,0 +1,96 @@
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+using Microsoft.AspNetCore.Routing;
+using Ordo.Server.Http.OpenApi;
+using Ordo.StateMachine;
+
+namespace Ordo.Server.Http;
+
+/// <summary><c>GET /v1/sequences/{name}/keys/{key}</c>: what a key got.</summary>
+internal sealed class IdempotencyKeyEndpoint(HttpFrontEnd frontEnd)
+{
+    private const int SegmentsBeforeKey = 5; // Of its path, the empty one before the first slash included.
+
+    // A key may hold slashes, which stand in the path as they are or as %2F.
+    public void Map(IEndpointRouteBuilder routes) =>
+        routes
+            .MapGet("/v1/sequences/{name}/keys/{**key}", GetAsync)
+            .WithApiDocs(
+                GetAsync,
+                "sequences",
+                "showKey",
+                "What a key got.",
+                ApiDocs.PathParameter("name", ApiSchemas.Name, "The sequence."),
+                ApiDocs.PathParameter("key", ApiSchemas.IdempotencyKey, "The key, percent-encoded."),
+                ApiDocs.ReadLevelParameter(),
+                ApiDocs.Response(200, "The ids that were given under the key.", ApiSchemas.KeyResponse),
+                ApiDocs.ProblemResponses(400, 404, 503)
+            );
+
+    private async Task GetAsync(HttpContext context)
+    {
+        if (!SequenceEndpoints.TryGetName(context, out var name))
+        {
+            return;
+        }
+
+        var key = GetKeyFromPath(context);
+        if (IdempotencyKeyRules.Validate(key) is { } error)
+        {
+            Problem.Invalid(error).Write(context.Response);
+            return;
+        }
+
+        var lookup = await frontEnd.ReadAsync(context, state => new KeyLookup(
+            state.Sequences.TryGet(name, out _),
+            state.Sequences.TryGetKey(name, key, state.TimeMs, out var keyInfo),
+            keyInfo
+        ));
+        if (lookup is { HasSequence: false })
+        {
+            CommandProblems.UnknownSequence(name).Write(context.Response);
+        }
+        else if (lookup is { HasKey: false })
+        {
+            new Problem(
+                StatusCodes.Status404NotFound,
+                "unknown-key",
+                $"The sequence '{name}' holds no key '{key}'."
+            ).Write(context.Response);
+        }
+        else if (lookup is not null)
+        {
+            JsonResponse.Write(context.Response, writer =>
+            {
+                writer.WriteString("name", name);
+                writer.WriteString("key", key);
+                writer.WriteNumber("first", lookup.Key.FirstId);
+                writer.WriteNumber("last", lookup.Key.LastId);
+                if (lookup.Key.Template is { } form)
+                {
+                    writer.WriteString("text", form.Format(lookup.Key.FirstId));
+                    writer.WriteString("date", form.DateText);
+                    writer.WriteBoolean("void", lookup.Key.IsVoided);
+                }
+
+                writer.WriteString("keyExpires", UnixTime.ToText(lookup.Key.ExpiresAtMs));
+            });
+        }
+    }
+
+    /// <summary>The key as it was sent, because the decoded path no longer tells a slash from %2F.</summary>
+    private static string GetKeyFromPath(HttpContext context)
+    {
+        var path = context.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget.Split('?', 2)[0];
+        var segments = path.Split('/', SegmentsBeforeKey + 1);
+        var key = segments.Length > SegmentsBeforeKey ? Uri.UnescapeDataString(segments[SegmentsBeforeKey]) : "";
+        // A path that is not spelled as it is routed (with dot segments, for instance) has another key here: then there
+        // is none.
+        return UnescapeSlashes(key) == UnescapeSlashes((string?)context.Request.RouteValues["key"]) ? key : "";
+    }
+
+    private static string? UnescapeSlashes(string? key) => key?.Replace("%2F", "/", StringComparison.OrdinalIgnoreCase);
+
+    private sealed record KeyLookup(bool HasSequence, bool HasKey, IdempotencyKeyInfo Key);
+}

@@ -1,0 +1,388 @@
+using System.Buffers;
+using System.Globalization;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Routing;
+using Ordo.Server.Access;
+using Ordo.Server.Http.OpenApi;
+using Ordo.StateMachine;
+
+namespace Ordo.Server.Http;
+
+/// <summary><c>/v1/topics/{name}/messages</c>: publish, read, wait for messages, or follow them as events.</summary>
+internal sealed class MessageEndpoints(HttpFrontEnd frontEnd, CancellationToken stopping)
+{
+    private readonly MessageEventStream _events = new(frontEnd, TimeProvider.System, stopping);
+
+    public void Map(IEndpointRouteBuilder routes)
+    {
+        var name = ApiDocs.PathParameter("name", ApiSchemas.Name, "The topic.");
+        routes
+            .MapPost("/v1/topics/{name}/messages", PublishAsync)
+            .RequirePermission(Permission.Write)
+            .WithMetadata(RequestBody.DisableServerSizeLimit)
+            .WithApiDocs(
+                PublishAsync,
+                "topics",
+                "publishMessage",
+                $"Publishes a message: the body as it is, at most {TopicRules.MaxMessageBytes} bytes. Its type is kept with it.",
+                name,
+                ApiDocs.QueryParameter(
+                    "create",
+                    ApiSchemas.Flag(true),
+                    "Whether an unknown topic is created, without limits."
+                ),
+                ApiDocs.QueryParameter(
+                    "lines",
+                    ApiSchemas.Flag(false),
+                    $"Whether each line of the body is a message of its own, {TopicRules.MaxBatchSize} at most; all are published in a row, or none."
+                ),
+                ApiDocs.HeaderParameter(
+                    RequestParameterValidator.IdempotencyKeyHeader,
+                    ApiSchemas.IdempotencyKey,
+                    "With a key, the same request is executed once and answered the same until the key expires."
+                ),
+                ApiDocs.SessionParameters(),
+                ApiDocs.Body("*/*", ApiSchemas.Bytes),
+                ApiDocs.Response(
+                    200,
+                    "The offset of the message; of the first one when there are several.",
+                    ApiSchemas.PublishResponse
+                ),
+                ApiDocs.ProblemResponses(400, 404, 409, 413, 422, 503, 504)
+            );
+        routes
+            .MapGet("/v1/topics/{name}/messages", ReadAsync)
+            .WithMetadata(_events)
+            .WithApiDocs(
+                ReadAsync,
+                "topics",
+                "readMessages",
+                "Reads messages from an offset on, waits for them, or follows them as server-sent events.",
+                name,
+                ApiDocs.QueryParameter(
+                    "from",
+                    ApiSchemas.CursorOrOffset,
+                    "To continue a read, the 'cursor' of an earlier response. To begin one, an offset. The "
+                        + "default is the consumer's stored offset, or else the first retained message."
+                ),
+                ApiDocs.QueryParameter(
+                    "limit",
+                    ApiSchemas.PositiveInteger,
+                    $"At most so many. No page has more than {TopicTable.MaxPageMessages} messages, nor many more bytes than 256 KiB."
+                ),
+                ApiDocs.QueryParameter(
+                    "wait",
+                    ApiSchemas.Text,
+                    "How long to wait when there is no message yet, such as 500ms, 30s or 5m, which is the most."
+                ),
+                ApiDocs.QueryParameter(
+                    "as",
+                    ApiSchemas.Name,
+                    "The name of the reader. With from, its place is kept first: everything before is done."
+                ),
+                ApiDocs.ReadLevelParameter(),
+                ApiDocs.HeaderParameter(
+                    MessageQuery.LastEventIdHeader,
+                    ApiSchemas.Text,
+                    "The id of an event: goes on behind it, whatever from says."
+                ),
+                ApiDocs.Response(
+                    200,
+                    "The messages, and the cursor at which to continue. There are none at the end of the topic.",
+                    ApiSchemas.MessagePage
+                ),
+                ApiDocs.AlternativeResponse(
+                    200,
+                    MessageEventStream.ContentType,
+                    ApiSchemas.Text,
+                    "With Accept: text/event-stream, each message is an event when it comes. When messages are gone, an event history-gone tells where to go on, and is the last one."
+                ),
+                ApiDocs.ProblemResponses(400, 404, 409, 410, 503, 504)
+            );
+        routes
+            .MapPost("/v1/topics/{name}/messages/{offset}/skip", SkipAsync)
+            .WithApiDocs(
+                SkipAsync,
+                "topics",
+                "skipMessage",
+                "Has replicas leave out a message that they cannot apply.",
+                name,
+                ApiDocs.PathParameter("offset", ApiSchemas.PositiveInteger, "The message."),
+                ApiDocs.SessionParameters(),
+                ApiDocs.Response(204, "Replicas go on behind it."),
+                ApiDocs.ProblemResponses(400, 404, 409, 413, 415, 503, 504)
+            );
+    }
+
+    private async Task PublishAsync(HttpContext context)
+    {
+        if (!TopicEndpoints.TryGetName(context, out var name))
+        {
+            return;
+        }
+
+        var (body, rejection) = await RequestBody.ReadBytesAsync(context.Request, TopicRules.MaxMessageBytes);
+        if (rejection is { } bodyProblem)
+        {
+            bodyProblem.Write(context.Response);
+        }
+        else if (
+            !TryParsePublishRequest(context.Request, name, body, out var command, out var session, out var problem)
+        )
+        {
+            problem.Write(context.Response);
+        }
+        else if (await frontEnd.SubmitAsync(context, command, session) is { } result)
+        {
+            JsonResponse.Write(context.Response, writer =>
+            {
+                writer.WriteString("name", name);
+                writer.WriteNumber("offset", result.FirstValue);
+                if (command.IdempotencyKey is not null)
+                {
+                    writer.WriteString("keyExpires", UnixTime.ToText(result.KeyExpiresAtMs));
+                }
+            });
+        }
+    }
+
+    private static bool TryParsePublishRequest(
+        HttpRequest request,
+        string name,
+        ReadOnlySequence<byte> body,
+        out PublishCommand command,
+        out SessionRequestId? session,
+        out Problem problem
+    )
+    {
+        command = null!;
+        if (!SessionHeaders.TryRead(request.Headers, out session, out problem))
+        {
+            return false;
+        }
+
+        var (create, isLines) = (true, false);
+        var invalidParameter =
+            !NextIdsEndpoint.TryParseFlag(request.Query["create"], defaultValue: true, out create) ? "create"
+            : !NextIdsEndpoint.TryParseFlag(request.Query["lines"], defaultValue: false, out isLines) ? "lines"
+            : null;
+        if (invalidParameter is not null)
+        {
+            problem = Problem.Invalid(
+                $"{invalidParameter} is {InputText.Quote(request.Query[invalidParameter])}; allowed: true or false."
+            );
+            return false;
+        }
+
+        var (data, type, keys) = (
+            body.ToArray(),
+            request.ContentType ?? "",
+            request.Headers[RequestParameterValidator.IdempotencyKeyHeader]
+        );
+        command = new PublishCommand(
+            name,
+            isLines ? MessageLines.Split(data, type) : [new MessageContent(data, type)],
+            create,
+            keys.Count == 0 ? null : keys.ToString()
+        );
+        var error =
+            keys.Count > 1
+                ? $"{RequestParameterValidator.IdempotencyKeyHeader} must be given once."
+                : command.Validate();
+        problem = error is null ? default : Problem.Invalid(error);
+        return error is null;
+    }
+
+    private async Task ReadAsync(HttpContext context)
+    {
+        if (!TopicEndpoints.TryGetName(context, out var name))
+        {
+            return;
+        }
+
+        if (!MessageQuery.TryRead(context.Request, name, out var query, out var problem))
+        {
+            problem.Write(context.Response);
+        }
+        else if (
+            await ReadFirstPageAsync(context, query) is { } found
+            && await StoreConsumerOffsetAsync(context, query, found)
+        )
+        {
+            var isRemoved = found.Page is { Kind: TopicPageKind.TopicNotFound } && !found.Cursor.IsStartOfAnyTopic;
+            if (MessageEventStream.IsRequested(context) && !isRemoved)
+            {
+                var sendsCursor = found.Page is null && query.From.TopicId == 0;
+                await _events.SendAsync(context, name, found.Cursor, sendsCursor);
+            }
+            else if ((found.Page ?? await WaitForMessagesAsync(context, query, found.Cursor)) is { } page)
+            {
+                WriteIfStillPermitted(context, name, page);
+            }
+        }
+    }
+
+    /// <summary>Reads the first page. Returns null after it has written a problem.</summary>
+    private async Task<FirstPageResult?> ReadFirstPageAsync(HttpContext context, MessageQuery query)
+    {
+        var found = await frontEnd.ReadAsync(context, state => ReadFirstPage(state, query));
+        var mayBeAhead =
+            found?.Page
+                is { Kind: TopicPageKind.TopicNotFound }
+                    or { Error: CursorError.TopicIdMismatch or CursorError.BeyondEnd or CursorError.UnknownConsumer }
+            && !query.From.IsStartOfAnyTopic;
+        if (!mayBeAhead || context.Request.Query["read"] != "local")
+        {
+            return found;
+        }
+
+        // The cursor may come from a member that is ahead of this one, so only current state can reject it.
+        var current = await frontEnd.Host.ReadAsync(
+            state => ReadFirstPage(state, query),
+            local: false,
+            frontEnd.Deadline
+        );
+        return HttpFrontEnd.GetValueOrWriteProblem(context, current);
+    }
+
+    private static FirstPageResult ReadFirstPage(OrdoState state, MessageQuery query)
+    {
+        var cursor = state.Topics.BindCursor(query.Topic, query.From);
+        var topic = cursor.NextOffset == 0 || query.Consumer is not null ? state.Topics.Find(query.Topic) : null;
+        long storedOffset = 0;
+        var isNewConsumer =
+            query.Consumer is { } consumer && topic?.Consumers.TryGetValue(consumer, out storedOffset) == false;
+        if (cursor.NextOffset == 0 && topic is not null)
+        {
+            cursor = new TopicCursor(topic.Id, storedOffset > 0 ? storedOffset : topic.FirstOffset);
+        }
+
+        var page = state.Topics.Read(query.Topic, cursor, query.Limit);
+
+        // A plain offset does not identify its topic, but the consumer does: it is removed together with the topic.
+        var wouldSkip = isNewConsumer && query.From.TopicId == 0 && query.From.NextOffset > topic!.FirstOffset;
+        if (wouldSkip && page is null or { Kind: TopicPageKind.Messages })
+        {
+            page = new TopicPage(TopicPageKind.OffsetOutOfRange, topic!.Id, [])
+            {
+                NextCursor = new TopicCursor(topic.Id, topic.FirstOffset),
+                Error = CursorError.UnknownConsumer,
+            };
+        }
+
+        return new FirstPageResult(cursor, page, isNewConsumer);
+    }
+
+    /// <summary>Creates the consumer or stores its offset. Returns false after it has written a problem.</summary>
+    /// <remarks>
+    /// Not that in a topic which is another one now: the reader would never notice what it misses there.
+    /// </remarks>
+    private async Task<bool> StoreConsumerOffsetAsync(HttpContext context, MessageQuery query, FirstPageResult found) =>
+        query.Consumer is null
+        || (query.From.NextOffset == 0 && !found.IsNewConsumer)
+        || found.Page is { Kind: not TopicPageKind.Messages }
+        || await frontEnd.SubmitAsync(
+            context,
+            new SetConsumerOffsetCommand(
+                query.Topic,
+                query.Consumer,
+                found.Cursor.NextOffset,
+                TopicId: found.Cursor.TopicId
+            ),
+            session: null
+        )
+            is not null;
+
+    /// <summary>
+    /// Waits for messages. The page is empty when none came in time; null is a problem, which is written then.
+    /// </summary>
+    private async Task<TopicPage?> WaitForMessagesAsync(HttpContext context, MessageQuery query, TopicCursor cursor)
+    {
+        var emptyPage = new TopicPage(TopicPageKind.Messages, cursor.TopicId, []) { NextCursor = cursor };
+        if (query.WaitTimeout == TimeSpan.Zero)
+        {
+            return emptyPage;
+        }
+
+        using var timeoutSource = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted);
+        timeoutSource.CancelAfter(query.WaitTimeout);
+        try
+        {
+            return HttpFrontEnd.GetValueOrWriteProblem(
+                context,
+                await frontEnd.Host.WaitForValueAsync(
+                    query.Topic,
+                    state => state.Topics.Read(query.Topic, cursor, query.Limit),
+                    local: true,
+                    frontEnd.Deadline,
+                    timeoutSource.Token
+                )
+            );
+        }
+        catch (OperationCanceledException)
+        {
+            return emptyPage;
+        }
+    }
+
+    /// <summary>A long poll can outlast the permission that admitted it, so the permission is checked again.</summary>
+    private static void WriteIfStillPermitted(HttpContext context, string name, TopicPage page)
+    {
+        if (Caller.From(context).CheckPermission(Permission.Read, name) is { } denied)
+        {
+            denied.Write(context.Response);
+            return;
+        }
+
+        WritePage(context.Response, name, page);
+    }
+
+    private static void WritePage(HttpResponse response, string name, TopicPage page)
+    {
+        if (page.Kind == TopicPageKind.TopicNotFound)
+        {
+            CommandProblems.UnknownTopic(name).Write(response);
+        }
+        else if (page.Kind == TopicPageKind.OffsetOutOfRange)
+        {
+            OffsetOutOfRangeProblem.Write(response, name, page);
+        }
+        else if (RequestMemoryLimiter.Reserve(response.HttpContext, MessageJson.EstimateBytes(page)) is { } busy)
+        {
+            busy.Write(response);
+        }
+        else
+        {
+            JsonResponse.Write(response, writer =>
+            {
+                writer.WriteStartArray("messages");
+                foreach (var message in page.Messages)
+                {
+                    MessageJson.Write(writer, page.TopicId, message);
+                }
+
+                writer.WriteEndArray();
+                MessageJson.WriteNextCursor(writer, page.NextCursor);
+            });
+        }
+    }
+
+    private async Task SkipAsync(HttpContext context)
+    {
+        var text = (string)context.Request.RouteValues["offset"]!;
+        if (!long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var offset))
+        {
+            Problem
+                .Invalid($"The offset is {InputText.Quote(text)}; allowed: a whole number from 1 on.")
+                .Write(context.Response);
+        }
+        else if (TopicEndpoints.TryGetName(context, out var name))
+        {
+            await frontEnd.SubmitWithoutBodyAsync(context, new SkipMessageCommand(name, offset));
+        }
+    }
+
+    /// <summary>Where a read begins, and what is there; no page when that offset is not there yet.</summary>
+    private sealed record FirstPageResult(TopicCursor Cursor, TopicPage? Page, bool IsNewConsumer);
+}

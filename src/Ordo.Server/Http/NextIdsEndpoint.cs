@@ -1,0 +1,256 @@
+using System.Buffers.Text;
+using System.Globalization;
+using System.Text;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Routing;
+using Microsoft.Extensions.Primitives;
+using Ordo.Server.Access;
+using Ordo.Server.Http.OpenApi;
+using Ordo.StateMachine;
+
+namespace Ordo.Server.Http;
+
+/// <summary>
+/// <c>POST /v1/sequences/{name}/next</c>: the next ids, on the hot path, which parses by hand and writes bytes.
+/// </summary>
+internal sealed class NextIdsEndpoint(HttpFrontEnd frontEnd)
+{
+    private const int MaxResponseBytes = 384; // Of ids: 200 characters of name, two numbers of 19 digits, a time stamp of 24, and what is between.
+
+    public void Map(IEndpointRouteBuilder routes) =>
+        routes
+            .MapPost("/v1/sequences/{name}/next", HandleAsync)
+            .RequirePermission(Permission.Write)
+            .WithApiDocs(
+                HandleAsync,
+                "sequences",
+                "nextIds",
+                "The next ids of a sequence, all or none; each id once, also when members fail.",
+                ApiDocs.PathParameter("name", ApiSchemas.Name, "The sequence."),
+                ApiDocs.QueryParameter("count", ApiSchemas.Count, "How many ids."),
+                ApiDocs.QueryParameter(
+                    "create",
+                    ApiSchemas.Flag(true),
+                    "Whether an unknown sequence is created, with start 1 and step 1."
+                ),
+                ApiDocs.QueryParameter(
+                    "date",
+                    ApiSchemas.Date,
+                    "What the document is dated, for a sequence with a format: its period gives the number. The date of the answer is what it must bear."
+                ),
+                ApiDocs.HeaderParameter(
+                    RequestParameterValidator.IdempotencyKeyHeader,
+                    ApiSchemas.IdempotencyKey,
+                    "With a key, the same request is executed once and answered the same until the key expires."
+                ),
+                ApiDocs.SessionParameters(),
+                ApiDocs.Body(ApiSchemas.NextRequest),
+                ApiDocs.Response(
+                    200,
+                    "The ids from first to last, one step apart; and of a sequence with a format the text and the date.",
+                    ApiSchemas.NextResponse
+                ),
+                ApiDocs.ProblemResponses(400, 404, 409, 413, 415, 422, 503, 504)
+            );
+
+    private async Task HandleAsync(HttpContext context)
+    {
+        var (json, rejection) = await RequestBody.ReadJsonAsync(context.Request, frontEnd.MaxBodyBytes);
+        if (rejection is { } bodyProblem)
+        {
+            bodyProblem.Write(context.Response);
+        }
+        else if (
+            !NextRequestBody.TryRead(json, out var body, out var problem)
+            || !TryParseRequest(context.Request, body, out var command, out var session, out problem)
+        )
+        {
+            problem.Write(context.Response);
+        }
+        else if (await frontEnd.SubmitAsync(context, command, session) is { } result)
+        {
+            if (result.Template is { } form)
+            {
+                WriteFormattedNumbers(context.Response, ((IssueNumbersCommand)command).Name, result, form);
+            }
+            else
+            {
+                WriteIds(context.Response, (NextIdsCommand)command, result);
+            }
+        }
+    }
+
+    private static bool TryParseRequest(
+        HttpRequest request,
+        in NextRequestBody body,
+        out Command command,
+        out SessionRequestId? session,
+        out Problem problem
+    )
+    {
+        command = null!;
+        var query = request.QueryString.HasValue ? request.Query : QueryCollection.Empty;
+        if (
+            !SessionHeaders.TryRead(request.Headers, out session, out problem)
+            || !NextRequestBody.TryMerge(
+                "count",
+                "the query",
+                query["count"],
+                body.Count,
+                out var countValues,
+                out problem
+            )
+            || !NextRequestBody.TryMerge(
+                "create",
+                "the query",
+                query["create"],
+                body.Create,
+                out var createValues,
+                out problem
+            )
+            || !NextRequestBody.TryMerge("date", "the query", query["date"], body.Date, out var dateValues, out problem)
+            || !NextRequestBody.TryMerge(
+                "key",
+                $"the header {RequestParameterValidator.IdempotencyKeyHeader}",
+                request.Headers[RequestParameterValidator.IdempotencyKeyHeader],
+                body.Key,
+                out var keys,
+                out problem
+            )
+        )
+        {
+            return false;
+        }
+
+        if (!TryParseCount(countValues, out var count))
+        {
+            problem = Problem.Invalid(
+                $"count is {InputText.Quote(countValues)}; allowed: a whole number from 1 to {SequenceRules.MaxCount}."
+            );
+            return false;
+        }
+
+        if (!TryParseFlag(createValues, defaultValue: true, out var create))
+        {
+            problem = Problem.Invalid($"create is {InputText.Quote(createValues)}; allowed: true or false.");
+            return false;
+        }
+
+        var (name, key) = ((string)request.RouteValues["name"]!, keys.Count == 0 ? null : keys.ToString());
+        if (dateValues.Count == 0)
+        {
+            command = new NextIdsCommand(name, count, create, key);
+        }
+        else if (PeriodRule.TryParseDate(dateValues, out var date))
+        {
+            command = new IssueNumbersCommand(name, date, count, key);
+        }
+        else
+        {
+            problem = Problem.Invalid(
+                $"date is {InputText.Quote(dateValues)}; allowed: a day that exists, such as 2026-12-31."
+            );
+            return false;
+        }
+
+        if (
+            (
+                keys.Count > 1
+                    ? $"{RequestParameterValidator.IdempotencyKeyHeader} must be given once."
+                    : command.Validate()
+            ) is
+            { } error
+        )
+        {
+            problem = Problem.Invalid(error);
+            return false;
+        }
+
+        return true;
+    }
+
+    private static bool TryParseCount(StringValues text, out int count)
+    {
+        count = 1;
+        return text.Count == 0
+            || (
+                int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out count)
+                && SequenceRules.ValidateCount(count) is null
+            );
+    }
+
+    internal static bool TryParseFlag(StringValues text, bool defaultValue, out bool flag)
+    {
+        flag = text.Count == 0 ? defaultValue : text == "true";
+        return text.Count == 0 || text == "true" || text == "false";
+    }
+
+    private static void WriteFormattedNumbers(
+        HttpResponse response,
+        string name,
+        CommandResult result,
+        NumberTemplate form
+    ) => JsonResponse.Write(response, writer =>
+        {
+            writer.WriteString("name", name);
+            writer.WriteNumber("first", result.FirstValue);
+            writer.WriteNumber("last", result.LastValue);
+            writer.WriteString("text", form.Format(result.FirstValue));
+            if (result.LastValue > result.FirstValue)
+            {
+                writer.WriteStartArray("texts");
+                foreach (var text in form.FormatRange(result.FirstValue, result.LastValue))
+                {
+                    writer.WriteStringValue(text);
+                }
+
+                writer.WriteEndArray();
+            }
+
+            writer.WriteString("date", form.DateText);
+            if (result.KeyExpiresAtMs > 0)
+            {
+                writer.WriteString("keyExpires", UnixTime.ToText(result.KeyExpiresAtMs));
+            }
+        });
+
+    private static void WriteIds(HttpResponse response, NextIdsCommand command, in CommandResult result)
+    {
+        var bytes = response.BodyWriter.GetSpan(MaxResponseBytes);
+        var position = WriteBytes(bytes, 0, "{\"name\":\""u8);
+        position += Encoding.ASCII.GetBytes(command.Name, bytes[position..]);
+        position = WriteNumber(bytes, WriteBytes(bytes, position, "\",\"first\":"u8), result.FirstValue);
+        position = WriteNumber(bytes, WriteBytes(bytes, position, ",\"last\":"u8), result.LastValue);
+        if (command.IdempotencyKey is not null)
+        {
+            position = WriteTime(bytes, WriteBytes(bytes, position, ",\"keyExpires\":\""u8), result.KeyExpiresAtMs);
+            position = WriteBytes(bytes, position, "\""u8);
+        }
+
+        position = WriteBytes(bytes, position, "}"u8);
+        response.ContentType = JsonResponse.ContentType;
+        response.ContentLength = position;
+        response.BodyWriter.Advance(position);
+    }
+
+    private static int WriteBytes(Span<byte> bytes, int position, ReadOnlySpan<byte> text)
+    {
+        text.CopyTo(bytes[position..]);
+        return position + text.Length;
+    }
+
+    private static int WriteNumber(Span<byte> bytes, int position, long number)
+    {
+        Utf8Formatter.TryFormat(number, bytes[position..], out var written);
+        return position + written;
+    }
+
+    private static int WriteTime(Span<byte> bytes, int position, long unixMs)
+    {
+        UnixTime
+            .ToUtc(unixMs)
+            .TryFormat(bytes[position..], out var written, UnixTime.Format, CultureInfo.InvariantCulture);
+        return position + written;
+    }
+}

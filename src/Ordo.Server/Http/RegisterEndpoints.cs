@@ -1,0 +1,397 @@
+using System.Buffers;
+using System.Globalization;
+using System.Text;
+using System.Text.Json;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Routing;
+using Ordo.Server.Access;
+using Ordo.Server.Http.OpenApi;
+using Ordo.StateMachine;
+
+namespace Ordo.Server.Http;
+
+/// <summary>What became of the numbers of a sequence with a format: read the register, void, close a period, remove
+/// what is archived.</summary>
+internal sealed class RegisterEndpoints(HttpFrontEnd frontEnd)
+{
+    private const string CsvContentType = "text/csv";
+
+    /// <summary>Where in the order a register was read: an archive says it when it has the numbers removed.</summary>
+    private const string PositionHeader = "Ordo-Position";
+
+    /// <summary>
+    /// A long register is read and sent in pages: one holds up the member for a fraction of a millisecond.
+    /// </summary>
+    private const int PageSize = 500;
+
+    public void Map(IEndpointRouteBuilder routes)
+    {
+        var name = ApiDocs.PathParameter("name", ApiSchemas.Name, "The sequence; it has a format.");
+        routes
+            .MapGet("/v1/sequences/{name}/register", ReadAsync)
+            .WithApiDocs(
+                ReadAsync,
+                "sequences",
+                "readRegister",
+                "Every number with its date, time and key, and whether it is void and why; all as they were at one position.",
+                name,
+                ApiDocs.QueryParameter("period", ApiSchemas.Text, "Only those of one period, such as 2026."),
+                ApiDocs.QueryParameter("from", ApiSchemas.Text, "From this id on, or from this date on."),
+                ApiDocs.QueryParameter("to", ApiSchemas.Text, "Up to this id, or to this date."),
+                ApiDocs.QueryParameter(
+                    "number",
+                    ApiSchemas.Text,
+                    "Only this one: as it is printed, or its id where only one period has given it."
+                ),
+                ApiDocs.ReadLevelParameter(),
+                ApiDocs.Response(
+                    200,
+                    "The numbers. The header Ordo-Position says where in the order they were read.",
+                    ApiSchemas.Register
+                ),
+                ApiDocs.AlternativeResponse(
+                    200,
+                    CsvContentType,
+                    ApiSchemas.Text,
+                    "As text/csv: a line each, below one with the names of the columns."
+                ),
+                ApiDocs.ProblemResponses(400, 404, 409, 503)
+            );
+        routes
+            .MapPost("/v1/sequences/{name}/void", VoidAsync)
+            .RequirePermission(Permission.Write)
+            .WithApiDocs(
+                VoidAsync,
+                "sequences",
+                "voidNumber",
+                "Marks a number that never became a document. It is never given again, not to its key either.",
+                name,
+                ApiDocs.SessionParameters(),
+                ApiDocs.Body(ApiSchemas.VoidRequest),
+                ApiDocs.Response(200, "The number is void.", ApiSchemas.VoidResponse),
+                ApiDocs.ProblemResponses(400, 404, 409, 413, 415, 503, 504)
+            );
+        routes
+            .MapPut("/v1/sequences/{name}/periods/{period}", ClosePeriodAsync)
+            .WithApiDocs(
+                ClosePeriodAsync,
+                "sequences",
+                "closePeriod",
+                "Closes a period, in which no number is given any more, or opens it again.",
+                name,
+                ApiDocs.PathParameter("period", ApiSchemas.Text, "Such as 2026, 2026-12 or 2026-12-31."),
+                ApiDocs.SessionParameters(),
+                ApiDocs.Body(ApiSchemas.ClosePeriodRequest),
+                ApiDocs.Response(204, "It is closed, or open."),
+                ApiDocs.ProblemResponses(400, 404, 409, 413, 415, 503, 504)
+            );
+        routes
+            .MapPost("/v1/sequences/{name}/archive", ArchiveAsync)
+            .WithApiDocs(
+                ArchiveAsync,
+                "sequences",
+                "archiveNumbers",
+                "Removes numbers from the register that were read before and are kept elsewhere now. None goes when one was voided since.",
+                name,
+                ApiDocs.Body(ApiSchemas.ArchiveRequest),
+                ApiDocs.Response(200, "How many numbers were removed.", ApiSchemas.ArchiveResponse),
+                ApiDocs.ProblemResponses(400, 404, 409, 413, 415, 503, 504)
+            );
+    }
+
+    private async Task ReadAsync(HttpContext context)
+    {
+        if (!SequenceEndpoints.TryGetName(context, out var name) || !TryParseQuery(context, out var query))
+        {
+            return;
+        }
+
+        if (await frontEnd.ReadAsync(context, state => ReadPage(state, name, query, default)) is not { } first)
+        {
+            return;
+        }
+
+        if (first.Page is null)
+        {
+            CommandProblems
+                .FromRegisterResult(CommandResult.FromStatus(first.Status), name, query.Number)
+                .Write(context.Response);
+            return;
+        }
+
+        context.Response.Headers[PositionHeader] = $"{first.Page.Next.Position}";
+        var pages = new PageSource(first.Page, previous =>
+            frontEnd.ContinueReadAsync(context, state => ReadPage(state, name, query, previous.Next))
+        );
+        await (
+            context.Request.Headers.Accept.ToString().Contains(CsvContentType, StringComparison.OrdinalIgnoreCase)
+                ? WriteCsvAsync(context, pages)
+                : WriteJsonAsync(context, pages)
+        );
+    }
+
+    private static PageResult ReadPage(OrdoState state, string name, RegisterQuery query, RegisterCursor from)
+    {
+        var (status, page) = state.Registers.ReadPage(name, query, from, state.Position, PageSize);
+        return new PageResult(status, page);
+    }
+
+    private static async Task WriteCsvAsync(HttpContext context, PageSource pages)
+    {
+        var output = context.Response.BodyWriter;
+        context.Response.ContentType = CsvContentType + "; charset=utf-8";
+        Encoding.UTF8.GetBytes(RegisterFormatter.CsvHeader, output);
+        await WritePagesAsync(
+            context,
+            pages,
+            number => Encoding.UTF8.GetBytes(RegisterFormatter.FormatCsvLine(number), output),
+            static () => { }
+        );
+    }
+
+    private static async Task WriteJsonAsync(HttpContext context, PageSource pages)
+    {
+        context.Response.ContentType = JsonResponse.ContentType;
+        using var writer = new Utf8JsonWriter(context.Response.BodyWriter, JsonResponse.WriterOptions);
+        writer.WriteStartObject();
+        writer.WriteStartArray("numbers");
+        if (await WritePagesAsync(context, pages, number => RegisterFormatter.WriteJson(writer, number), writer.Flush))
+        {
+            writer.WriteEndArray();
+            writer.WriteEndObject();
+            writer.Flush();
+        }
+    }
+
+    /// <summary>Writes a page, sends it, and only then reads the next one. False when the answer was cut off.</summary>
+    private static async Task<bool> WritePagesAsync(
+        HttpContext context,
+        PageSource pages,
+        Action<NumberDescription> write,
+        Action flush
+    )
+    {
+        var page = pages.First;
+        while (true)
+        {
+            foreach (var number in page.Numbers)
+            {
+                write(number);
+            }
+
+            if (page.IsLastPage)
+            {
+                return true;
+            }
+
+            flush();
+            if (
+                !await SlowClientGuard.TryFlushAsync(context, TimeProvider.System)
+                || await pages.ReadNext(page) is not { } next
+            )
+            {
+                return false;
+            }
+
+            if (next.Page is null)
+            {
+                context.Abort(); // Some of it was archived or removed meanwhile: half a register is none.
+                return false;
+            }
+
+            page = next.Page;
+        }
+    }
+
+    private async Task VoidAsync(HttpContext context)
+    {
+        if (
+            SequenceEndpoints.TryGetName(context, out var name)
+            && await frontEnd.SubmitAsync<VoidNumberCommand>(context, name, TryReadVoidBody) is { } result
+        )
+        {
+            JsonResponse.Write(context.Response, writer =>
+            {
+                writer.WriteString("name", name);
+                writer.WriteString("number", result.Template!.Format(result.FirstValue));
+                writer.WriteNumber("id", result.FirstValue);
+            });
+        }
+    }
+
+    private async Task ClosePeriodAsync(HttpContext context)
+    {
+        if (
+            SequenceEndpoints.TryGetName(context, out var name)
+            && await frontEnd.SubmitAsync<ClosePeriodCommand>(
+                context,
+                name,
+                (
+                    string sequenceName,
+                    ReadOnlySequence<byte> json,
+                    out ClosePeriodCommand command,
+                    out Problem problem
+                ) =>
+                    TryReadCloseBody(
+                        sequenceName,
+                        (string)context.Request.RouteValues["period"]!,
+                        json,
+                        out command,
+                        out problem
+                    )
+            )
+                is not null
+        )
+        {
+            context.Response.StatusCode = StatusCodes.Status204NoContent;
+        }
+    }
+
+    private async Task ArchiveAsync(HttpContext context)
+    {
+        if (
+            SequenceEndpoints.TryGetName(context, out var name)
+            && await frontEnd.SubmitAsync<ArchiveNumbersCommand>(context, name, TryReadArchiveBody) is { } result
+        )
+        {
+            JsonResponse.Write(context.Response, writer => writer.WriteNumber("removed", result.LastValue));
+        }
+    }
+
+    private static bool TryReadVoidBody(
+        string name,
+        ReadOnlySequence<byte> json,
+        out VoidNumberCommand command,
+        out Problem problem
+    )
+    {
+        var (number, reason) = ("", "");
+        var body = (number, reason);
+        var isValid = JsonObjectReader.TryRead(json, ["number", "reason"], TryReadVoidProperty, ref body);
+        command = new VoidNumberCommand(name, body.number, body.reason);
+        return IsValid(
+            isValid
+                ? command.Validate()
+                : "The body must be a JSON object with number, as it is printed or its id, and reason, a text.",
+            out problem
+        );
+    }
+
+    private static bool TryReadVoidProperty(
+        int index,
+        in Utf8JsonReader reader,
+        ref (string Number, string Reason) body
+    )
+    {
+        if (index == 0 && JsonObjectReader.TryReadInteger(reader, out var id))
+        {
+            body.Number = id.ToString(CultureInfo.InvariantCulture);
+            return true;
+        }
+
+        var isText = JsonObjectReader.TryReadString(reader, out var text);
+        body = index == 0 ? (text ?? "", body.Reason) : (body.Number, text ?? "");
+        return isText;
+    }
+
+    private static bool TryReadCloseBody(
+        string name,
+        string period,
+        ReadOnlySequence<byte> json,
+        out ClosePeriodCommand command,
+        out Problem problem
+    )
+    {
+        bool? closed = null;
+        var isValid = JsonObjectReader.TryRead(json, ["closed"], TryReadFlagProperty, ref closed) && closed.HasValue;
+        command = new ClosePeriodCommand(name, period, closed ?? true);
+        return IsValid(
+            isValid ? command.Validate() : "The body must be a JSON object with closed, true or false.",
+            out problem
+        );
+    }
+
+    private static bool TryReadFlagProperty(int index, in Utf8JsonReader reader, ref bool? flag)
+    {
+        flag = reader.TokenType switch
+        {
+            JsonTokenType.True => true,
+            JsonTokenType.False => false,
+            _ => null,
+        };
+        return flag.HasValue;
+    }
+
+    private static bool TryReadArchiveBody(
+        string name,
+        ReadOnlySequence<byte> json,
+        out ArchiveNumbersCommand command,
+        out Problem problem
+    )
+    {
+        command = new ArchiveNumbersCommand(name, "", Position: 0);
+        var isValid =
+            JsonObjectReader.TryRead(json, ["position", "period"], TryReadArchiveProperty, ref command)
+            && command.Position > 0;
+        return IsValid(
+            isValid
+                ? command.Validate()
+                : $"The body must be a JSON object with position, the {PositionHeader} of the register that was archived, and at most period, the only one that was.",
+            out problem
+        );
+    }
+
+    private static bool TryReadArchiveProperty(int index, in Utf8JsonReader reader, ref ArchiveNumbersCommand command)
+    {
+        if (index == 0)
+        {
+            var isInteger = JsonObjectReader.TryReadInteger(reader, out var position) && position > 0;
+            command = command with { Position = isInteger ? (ulong)position : 0 };
+            return isInteger;
+        }
+
+        var isText = JsonObjectReader.TryReadString(reader, out var period);
+        command = command with { Period = period ?? "" };
+        return isText;
+    }
+
+    private static bool IsValid(string? error, out Problem problem)
+    {
+        problem = error is null ? default : Problem.Invalid(error);
+        return error is null;
+    }
+
+    private static bool TryParseQuery(HttpContext context, out RegisterQuery query)
+    {
+        var parameters = context.Request.Query;
+        query = new RegisterQuery(parameters["period"].ToString(), Number: parameters["number"].ToString());
+        foreach (var (bound, isFrom) in new[] { ("from", true), ("to", false) })
+        {
+            var text = parameters[bound].ToString();
+            if (long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var id))
+            {
+                query = isFrom ? query with { FromId = id } : query with { ToId = id };
+            }
+            else if (PeriodRule.TryParseDate(text, out var date))
+            {
+                query = isFrom ? query with { FromDate = date } : query with { ToDate = date };
+            }
+            else if (text.Length > 0)
+            {
+                Problem
+                    .Invalid(
+                        $"{bound} is {InputText.Quote(text)}; allowed: an id such as 17, or a date such as 2026-12-31."
+                    )
+                    .Write(context.Response);
+                return false;
+            }
+        }
+
+        return true;
+    }
+
+    private sealed record PageResult(CommandStatus Status, RegisterPage? Page);
+
+    private sealed record PageSource(RegisterPage First, Func<RegisterPage, Task<PageResult?>> ReadNext);
+}

@@ -1,0 +1,221 @@
+using System.Text.Json;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Routing;
+using Ordo.Server.Access;
+using Ordo.Server.Http.OpenApi;
+using Ordo.StateMachine;
+
+namespace Ordo.Server.Http;
+
+/// <summary>
+/// <c>/v1/sequences</c> and <c>/v1/sequences/{name}</c>: list, show, create, change and remove sequences.
+/// </summary>
+internal sealed class SequenceEndpoints(HttpFrontEnd frontEnd)
+{
+    public void Map(IEndpointRouteBuilder routes)
+    {
+        var list = new PagedListEndpoint<SequenceState>(
+            frontEnd,
+            "sequence",
+            static (state, after, limit) => state.Sequences.List(after, limit),
+            static sequence => sequence.Name,
+            static (writer, sequence) =>
+                WriteProperties(writer, sequence.Name, sequence.LastId, sequence.Step, sequence.KeyRetentionMs)
+        );
+        var name = ApiDocs.PathParameter("name", ApiSchemas.Name, "The sequence.");
+        routes
+            .MapGet("/v1/sequences", list.HandleAsync)
+            .WithApiDocs(
+                list.HandleAsync,
+                "sequences",
+                "listSequences",
+                "The sequences in ordinal order of their names.",
+                ApiDocs.QueryParameter("after", ApiSchemas.Text, "Only names behind this one."),
+                ApiDocs.QueryParameter(
+                    "limit",
+                    ApiSchemas.PositiveInteger,
+                    "At most so many; all when it is not given."
+                ),
+                ApiDocs.ReadLevelParameter(),
+                ApiDocs.Response(
+                    200,
+                    "The sequences. A long list is read while it is sent: each sequence that was there all the while is in it once, with an id as late as its last one when the request came, or later.",
+                    ApiSchemas.SequenceList
+                ),
+                ApiDocs.ProblemResponses(400, 503)
+            );
+        routes
+            .MapGet("/v1/sequences/{name}", GetAsync)
+            .WithApiDocs(
+                GetAsync,
+                "sequences",
+                "showSequence",
+                "One sequence.",
+                name,
+                ApiDocs.ReadLevelParameter(),
+                ApiDocs.Response(
+                    200,
+                    "The sequence; last is one step before its start when no id was given.",
+                    ApiSchemas.Sequence
+                ),
+                ApiDocs.ProblemResponses(400, 404, 503)
+            );
+        routes
+            .MapPut("/v1/sequences/{name}", CreateAsync)
+            .RequirePermission(Permission.Write)
+            .WithApiDocs(
+                CreateAsync,
+                "sequences",
+                "createSequence",
+                "Creates a sequence: of ids, or with a format of numbers as people print them.",
+                name,
+                ApiDocs.SessionParameters(),
+                ApiDocs.Body(ApiSchemas.CreateSequenceRequest),
+                ApiDocs.Response(201, "It was created.", ApiSchemas.CreateSequenceResponse),
+                ApiDocs.Response(200, "It was there, just as asked for.", ApiSchemas.Sequence),
+                ApiDocs.ProblemResponses(400, 409, 413, 415, 503, 504)
+            );
+        routes
+            .MapPatch("/v1/sequences/{name}", UpdateAsync)
+            .WithApiDocs(
+                UpdateAsync,
+                "sequences",
+                "changeSequence",
+                "Changes how long a sequence keeps the keys that come from now on, or how its numbers are printed from the next period on.",
+                name,
+                ApiDocs.SessionParameters(),
+                ApiDocs.Body(ApiSchemas.UpdateSequenceRequest),
+                ApiDocs.Response(200, "The sequence as it is now.", ApiSchemas.Sequence),
+                ApiDocs.ProblemResponses(400, 404, 409, 413, 415, 503, 504)
+            );
+        routes
+            .MapDelete("/v1/sequences/{name}", RemoveAsync)
+            .WithApiDocs(
+                RemoveAsync,
+                "sequences",
+                "removeSequence",
+                "Removes a sequence and its keys. Its name comes back only when it is created again.",
+                name,
+                ApiDocs.SessionParameters(),
+                ApiDocs.Response(204, "It was removed."),
+                ApiDocs.ProblemResponses(400, 404, 409, 413, 415, 503, 504)
+            );
+    }
+
+    private async Task GetAsync(HttpContext context)
+    {
+        if (!TryGetName(context, out var name))
+        {
+            return;
+        }
+
+        WriteResponse(context, name, await frontEnd.ReadAsync(context, state => Find(state, name)));
+    }
+
+    private static void WriteResponse(HttpContext context, string name, SequenceLookup? found)
+    {
+        if (found is { Exists: false })
+        {
+            CommandProblems.UnknownSequence(name).Write(context.Response);
+        }
+        else if (found is not null)
+        {
+            JsonResponse.Write(context.Response, writer => WriteProperties(writer, found));
+        }
+    }
+
+    private static SequenceLookup Find(OrdoState state, string name) =>
+        new(state.Sequences.TryGet(name, out var sequence), sequence, state.Registers.Describe(name));
+
+    private static void WriteProperties(Utf8JsonWriter writer, SequenceLookup found)
+    {
+        WriteProperties(
+            writer,
+            found.Sequence.Name,
+            found.Sequence.LastId,
+            found.Sequence.Step,
+            found.Sequence.KeyRetentionMs
+        );
+        if (found.Register is { } register)
+        {
+            RegisterFormatter.WriteJson(writer, register);
+        }
+    }
+
+    private async Task CreateAsync(HttpContext context)
+    {
+        if (
+            TryGetName(context, out var name)
+            && await frontEnd.SubmitAsync<Command>(context, name, SequenceBodyParser.TryReadCreateBody) is { } result
+        )
+        {
+            context.Response.StatusCode = result.AlreadyExisted
+                ? StatusCodes.Status200OK
+                : StatusCodes.Status201Created;
+            context.Response.Headers.Location = $"/v1/sequences/{name}";
+            var view = new SequenceState(
+                name,
+                result.SequenceStart,
+                result.Step,
+                result.LastValue,
+                result.KeyRetentionMs
+            );
+            var register = await frontEnd.Host.ReadAsync(
+                state => state.Registers.Describe(name),
+                local: true,
+                frontEnd.Deadline
+            ); // Which has it by now.
+            JsonResponse.Write(context.Response, writer =>
+            {
+                WriteProperties(writer, new SequenceLookup(Exists: true, view, register.Value));
+                if (result.FirstValue > 0)
+                {
+                    writer.WriteNumber("removedNext", result.FirstValue);
+                }
+            });
+        }
+    }
+
+    private async Task UpdateAsync(HttpContext context)
+    {
+        if (
+            TryGetName(context, out var name)
+            && await frontEnd.SubmitAsync<Command>(context, name, SequenceBodyParser.TryReadUpdateBody) is not null
+        )
+        {
+            WriteResponse(context, name, await frontEnd.ContinueReadAsync(context, state => Find(state, name))); // This member's own state has the change.
+        }
+    }
+
+    private async Task RemoveAsync(HttpContext context)
+    {
+        if (TryGetName(context, out var name))
+        {
+            await frontEnd.SubmitWithoutBodyAsync(context, new RemoveSequenceCommand(name));
+        }
+    }
+
+    /// <summary>The name in the path; false when it cannot be one, and then the problem is written.</summary>
+    internal static bool TryGetName(HttpContext context, out string name, string kind = "sequence")
+    {
+        name = (string)context.Request.RouteValues["name"]!;
+        if (SequenceName.Validate(name, kind) is not { } error)
+        {
+            return true;
+        }
+
+        Problem.Invalid(error).Write(context.Response);
+        return false;
+    }
+
+    private static void WriteProperties(Utf8JsonWriter writer, string name, long last, long step, long keyRetentionMs)
+    {
+        writer.WriteString("name", name);
+        writer.WriteNumber("last", last);
+        writer.WriteNumber("step", step);
+        writer.WriteNumber("keyRetentionMs", keyRetentionMs);
+    }
+
+    private sealed record SequenceLookup(bool Exists, SequenceState Sequence, RegisterDescription? Register);
+}

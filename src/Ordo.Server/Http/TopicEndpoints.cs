@@ -1,0 +1,278 @@
+using System.Text.Json;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Routing;
+using Ordo.Server.Access;
+using Ordo.Server.Http.OpenApi;
+using Ordo.StateMachine;
+
+namespace Ordo.Server.Http;
+
+/// <summary>
+/// <c>/v1/topics</c> and <c>/v1/topics/{name}</c>: list, show, create, change and remove topics, and move their
+/// readers.
+/// </summary>
+internal sealed class TopicEndpoints(HttpFrontEnd frontEnd)
+{
+    public void Map(IEndpointRouteBuilder routes)
+    {
+        var list = new PagedListEndpoint<TopicDescription>(
+            frontEnd,
+            "topic",
+            static (state, after, limit) => state.Topics.List(after, limit),
+            static topic => topic.Name,
+            WriteProperties
+        );
+        var name = ApiDocs.PathParameter("name", ApiSchemas.Name, "The topic.");
+        routes
+            .MapGet("/v1/topics", list.HandleAsync)
+            .WithApiDocs(
+                list.HandleAsync,
+                "topics",
+                "listTopics",
+                "The topics in ordinal order of their names.",
+                ApiDocs.QueryParameter("after", ApiSchemas.Text, "Only names behind this one."),
+                ApiDocs.QueryParameter(
+                    "limit",
+                    ApiSchemas.PositiveInteger,
+                    "At most so many; all when it is not given."
+                ),
+                ApiDocs.ReadLevelParameter(),
+                ApiDocs.Response(
+                    200,
+                    "The topics. A long list is read while it is sent, as that of sequences is.",
+                    ApiSchemas.TopicList
+                ),
+                ApiDocs.ProblemResponses(400, 503)
+            );
+        routes
+            .MapGet("/v1/topics/{name}", GetAsync)
+            .WithApiDocs(
+                GetAsync,
+                "topics",
+                "showTopic",
+                "One topic.",
+                name,
+                ApiDocs.ReadLevelParameter(),
+                ApiDocs.Response(200, "The topic; first is one behind last when no message is kept.", ApiSchemas.Topic),
+                ApiDocs.ProblemResponses(400, 404, 503)
+            );
+        MapWriteEndpoints(routes, name);
+        MapConsumerEndpoints(routes, name);
+    }
+
+    private void MapWriteEndpoints(IEndpointRouteBuilder routes, Action<Microsoft.OpenApi.OpenApiOperation> name)
+    {
+        routes
+            .MapPut("/v1/topics/{name}", CreateAsync)
+            .RequirePermission(Permission.Write)
+            .WithApiDocs(
+                CreateAsync,
+                "topics",
+                "createTopic",
+                "Creates a topic. The first message does so too, without limits.",
+                name,
+                ApiDocs.SessionParameters(),
+                ApiDocs.Body(ApiSchemas.TopicRetentionRequest),
+                ApiDocs.Response(201, "It was created.", ApiSchemas.Topic),
+                ApiDocs.Response(200, "It was there, just as asked for.", ApiSchemas.Topic),
+                ApiDocs.ProblemResponses(400, 404, 409, 413, 415, 503, 504)
+            );
+        routes
+            .MapPatch("/v1/topics/{name}", UpdateAsync)
+            .WithApiDocs(
+                UpdateAsync,
+                "topics",
+                "changeTopic",
+                "Gives a topic other limits, which may let messages go at once. What is left out stays as it is.",
+                name,
+                ApiDocs.SessionParameters(),
+                ApiDocs.Body(ApiSchemas.TopicRetentionRequest),
+                ApiDocs.Response(200, "The topic as it is now.", ApiSchemas.Topic),
+                ApiDocs.ProblemResponses(400, 404, 409, 413, 415, 503, 504)
+            );
+        routes
+            .MapDelete("/v1/topics/{name}", RemoveAsync)
+            .WithApiDocs(
+                RemoveAsync,
+                "topics",
+                "removeTopic",
+                "Removes a topic with its messages, readers and checkpoints.",
+                name,
+                ApiDocs.SessionParameters(),
+                ApiDocs.Response(204, "It was removed."),
+                ApiDocs.ProblemResponses(400, 404, 409, 413, 415, 503, 504)
+            );
+    }
+
+    private void MapConsumerEndpoints(IEndpointRouteBuilder routes, Action<Microsoft.OpenApi.OpenApiOperation> name)
+    {
+        var consumer = ApiDocs.PathParameter("reader", ApiSchemas.Name, "The reader.");
+        routes
+            .MapPut("/v1/topics/{name}/readers/{reader}", MoveConsumerAsync)
+            .RequirePermission(Permission.Read)
+            .WithApiDocs(
+                MoveConsumerAsync,
+                "topics",
+                "moveReader",
+                "Moves a reader, also back: it goes on with the message of this offset.",
+                name,
+                consumer,
+                ApiDocs.SessionParameters(),
+                ApiDocs.Body(ApiSchemas.MoveConsumerRequest),
+                ApiDocs.Response(204, "It was moved."),
+                ApiDocs.ProblemResponses(400, 404, 409, 413, 415, 503, 504)
+            );
+        routes
+            .MapDelete("/v1/topics/{name}/readers/{reader}", RemoveConsumerAsync)
+            .RequirePermission(Permission.Read)
+            .WithApiDocs(
+                RemoveConsumerAsync,
+                "topics",
+                "forgetReader",
+                "Forgets a reader and its place.",
+                name,
+                consumer,
+                ApiDocs.SessionParameters(),
+                ApiDocs.Response(204, "It was forgotten."),
+                ApiDocs.ProblemResponses(400, 404, 409, 413, 415, 503, 504)
+            );
+    }
+
+    /// <summary>The name in the path; false when it cannot be one, and then the problem is written.</summary>
+    internal static bool TryGetName(HttpContext context, out string name) =>
+        SequenceEndpoints.TryGetName(context, out name, "topic");
+
+    private async Task GetAsync(HttpContext context)
+    {
+        if (
+            TryGetName(context, out var name)
+            && await frontEnd.ReadAsync(context, state => new TopicLookup(state.Topics.Find(name))) is { } found
+        )
+        {
+            WriteResponse(context.Response, name, found);
+        }
+    }
+
+    private async Task CreateAsync(HttpContext context)
+    {
+        if (
+            TryGetName(context, out var name)
+            && await frontEnd.SubmitAsync<SetTopicCommand>(context, name, TopicBodyParser.TryReadCreateBody)
+                is { } result
+        )
+        {
+            context.Response.StatusCode = result.AlreadyExisted
+                ? StatusCodes.Status200OK
+                : StatusCodes.Status201Created;
+            context.Response.Headers.Location = $"/v1/topics/{name}";
+            await WriteCurrentTopicAsync(context, name);
+        }
+    }
+
+    private async Task UpdateAsync(HttpContext context)
+    {
+        if (
+            !TryGetName(context, out var name)
+            || await frontEnd.ReadAsync(context, state => new TopicLookup(state.Topics.Find(name))) is not { } found
+        )
+        {
+            return;
+        }
+
+        if (found.Topic is not { } topic)
+        {
+            CommandProblems.UnknownTopic(name).Write(context.Response);
+        }
+        else if (
+            await frontEnd.SubmitAsync(context, name, TopicBodyParser.CreateUpdateParser(topic.Retention)) is not null
+        )
+        {
+            await WriteCurrentTopicAsync(context, name);
+        }
+    }
+
+    private async Task RemoveAsync(HttpContext context)
+    {
+        if (TryGetName(context, out var name))
+        {
+            await frontEnd.SubmitWithoutBodyAsync(context, new RemoveTopicCommand(name));
+        }
+    }
+
+    private async Task MoveConsumerAsync(HttpContext context)
+    {
+        if (
+            TryGetName(context, out var name)
+            && await frontEnd.SubmitAsync(
+                context,
+                name,
+                TopicBodyParser.CreateMoveConsumerParser(GetConsumerName(context))
+            )
+                is not null
+        )
+        {
+            context.Response.StatusCode = StatusCodes.Status204NoContent;
+        }
+    }
+
+    private Task RemoveConsumerAsync(HttpContext context) =>
+        frontEnd.SubmitWithoutBodyAsync(
+            context,
+            new SetConsumerOffsetCommand(
+                (string)context.Request.RouteValues["name"]!,
+                GetConsumerName(context),
+                NextOffset: 0
+            )
+        );
+
+    private static string GetConsumerName(HttpContext context) => (string)context.Request.RouteValues["reader"]!;
+
+    /// <summary>
+    /// Answers a change with the topic as it stands now; when that cannot be read any more, the answer is cut off.
+    /// </summary>
+    private async Task WriteCurrentTopicAsync(HttpContext context, string name)
+    {
+        if (await frontEnd.ContinueReadAsync(context, state => new TopicLookup(state.Topics.Find(name))) is { } found)
+        {
+            WriteResponse(context.Response, name, found);
+        }
+    }
+
+    private static void WriteResponse(HttpResponse response, string name, TopicLookup found)
+    {
+        if (found.Topic is { } topic)
+        {
+            JsonResponse.Write(response, writer => WriteProperties(writer, topic));
+        }
+        else
+        {
+            CommandProblems.UnknownTopic(name).Write(response);
+        }
+    }
+
+    private static void WriteProperties(Utf8JsonWriter writer, TopicDescription topic)
+    {
+        writer.WriteString("name", topic.Name);
+        writer.WriteNumber("id", topic.Id);
+        writer.WriteNumber("first", topic.FirstOffset);
+        writer.WriteNumber("last", topic.LastOffset);
+        writer.WriteNumber("bytes", topic.Bytes);
+        writer.WriteStartObject("limits");
+        writer.WriteNumber("maxMessages", topic.Retention.MaxMessages);
+        writer.WriteNumber("maxBytes", topic.Retention.MaxBytes);
+        writer.WriteNumber("maxAgeMs", topic.Retention.MaxAgeMs);
+        writer.WriteBoolean("onlyCovered", topic.Retention.RequireCheckpoint);
+        writer.WriteEndObject();
+        writer.WriteNumber("checkpoint", topic.CheckpointOffset);
+        writer.WriteStartObject("readers");
+        foreach (var (consumer, next) in topic.Consumers)
+        {
+            writer.WriteNumber(consumer, next);
+        }
+
+        writer.WriteEndObject();
+    }
+
+    private sealed record TopicLookup(TopicDescription? Topic);
+}

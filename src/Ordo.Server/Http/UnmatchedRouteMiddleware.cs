@@ -1,0 +1,59 @@
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Routing;
+
+namespace Ordo.Server.Http;
+
+/// <summary>
+/// A problem for requests that no route takes: an unknown path (404), or a method that its path does not know (405).
+/// </summary>
+internal static class UnmatchedRouteMiddleware
+{
+    private const string OpenApiHint = "/openapi/v1.json says what there is.";
+
+    /// <summary>Stands between routing and the routes; what has a route passes without a detour.</summary>
+    public static void Use(IApplicationBuilder app) =>
+        app.Use(next => context => context.GetEndpoint() is RouteEndpoint ? next(context) : HandleAsync(context, next));
+
+    private static async Task HandleAsync(HttpContext context, RequestDelegate next)
+    {
+        await next(context);
+        var response = context.Response;
+        if (response.HasStarted || response.StatusCode < StatusCodes.Status400BadRequest)
+        {
+            return;
+        }
+
+        if (context.Request.ContentType?.StartsWith("application/grpc", StringComparison.Ordinal) == true)
+        {
+            response.StatusCode = StatusCodes.Status200OK;
+            response.ContentType = "application/grpc";
+            response.Headers["grpc-status"] = "12"; // UNIMPLEMENTED
+            response.Headers["grpc-message"] = $"There is no method {context.Request.Path.ToUriComponent()}.";
+            return;
+        }
+
+        var isMethodNotAllowed = response.StatusCode == StatusCodes.Status405MethodNotAllowed;
+        if (
+            isMethodNotAllowed
+            && response.Headers.Allow.ToString().Split(", ").Contains(HttpMethods.Get, StringComparer.Ordinal)
+        )
+        {
+            response.Headers.Allow = $"{response.Headers.Allow}, {HttpMethods.Head}";
+        }
+
+        new Problem(
+            response.StatusCode,
+            isMethodNotAllowed ? "method" : "unknown-path",
+            FormatDetail(context.Request, response, isMethodNotAllowed)
+        ).Write(response);
+    }
+
+    private static string FormatDetail(HttpRequest request, HttpResponse response, bool isMethodNotAllowed) =>
+        (request.Path.HasValue, isMethodNotAllowed) switch
+        {
+            (false, _) => $"{request.Method} is not served without a path. {OpenApiHint}", // CONNECT.
+            (_, true) => $"{request.Path} does not take {request.Method}, but {response.Headers.Allow}.",
+            _ => $"There is nothing at {request.Path}. {OpenApiHint}",
+        };
+}

@@ -1,0 +1,202 @@
+using System.Diagnostics.Metrics;
+using System.Net;
+using System.Net.Sockets;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using Ordo.Server.Access;
+using Ordo.Server.Grpc;
+using Ordo.Server.Http;
+using Ordo.Server.Http.OpenApi;
+using Ordo.Server.Metrics;
+using Ordo.Server.Multiplexing;
+using Ordo.Server.Options;
+using Ordo.Server.Runtime;
+using Ordo.Server.WebConsole;
+
+namespace Ordo.Server;
+
+/// <summary>
+/// The API port and the peer port of a member on Kestrel, with every face behind them; the member is somebody else's.
+/// </summary>
+internal sealed class MemberWebHost(
+    WebApplication webApp,
+    MemberHost host,
+    OrdoMemberOptions options,
+    IPAddress address,
+    PortLimits limits,
+    MetricsHistory history,
+    ILogger log
+) : IAsyncDisposable
+{
+    private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(1); // For open connections to end by themselves.
+
+    private readonly IHostApplicationLifetime _lifetime = webApp.Lifetime; // Kept, since a disposed app gives it no more.
+
+    internal IServiceProvider Services => webApp.Services;
+
+    /// <summary>Prepares the ports of a member; nothing listens before <see cref="StartAsync"/>.</summary>
+    /// <param name="otlpEndpoint">
+    /// Where a collector of OpenTelemetry is; empty for none, as in a program, which has its own.
+    /// </param>
+    public static MemberWebHost Build(
+        MemberHost host,
+        OrdoMemberOptions options,
+        IPAddress address,
+        ILoggerFactory loggerFactory,
+        Action<IWebHostBuilder> configure,
+        string otlpEndpoint = ""
+    )
+    {
+        var portLimits = new PortLimits(options, loggerFactory, FileDescriptorBudget.Current);
+        var apiPort = new MultiProtocolPort(portLimits.ApiLimiter, portLimits.PendingLimiter, TimeProvider.System);
+        var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
+        builder.Services.AddSingleton(loggerFactory);
+        builder.Services.AddSingleton<IHostLifetime, NoopHostLifetime>();
+        builder.Services.AddSingleton<AuthenticationThrottle>();
+        builder.Services.AddSingleton(new RequestMemoryLimiter(options.MaxRequestBytes));
+        builder.Services.AddRoutingCore();
+        BrowserPolicyMiddleware.AddServices(builder.Services);
+        builder.Services.AddOpenApi("v1", ApiDocs.ConfigureDocument);
+        builder
+            .WebHost.UseKestrelCore()
+            .ConfigureKestrel(kestrel =>
+                KestrelSetup.Configure(kestrel, options, address, host, apiPort, portLimits.PeerLimiter)
+            );
+        // A connection keeps its first buffer of 4 KiB, or each message would cost one more call of the system to see
+        // that there is one.
+        builder.WebHost.UseSockets(sockets =>
+        {
+            sockets.WaitForDataBeforeAllocatingBuffer = false;
+            sockets.MaxReadBufferSize = PortLimits.ReadAheadBytes;
+        });
+        MultiProtocolPort.AddServices(builder.Services);
+        GrpcServices.AddServices(builder.Services, host, options);
+        RegisterMetrics(portLimits, apiPort, options.Certificate, host.Metrics.Meter);
+        TelemetrySetup.AddServices(builder, host.Metrics.Meter, options, otlpEndpoint);
+        configure(builder.WebHost);
+        var app = builder.Build();
+        ConfigurePipeline(app, host, options);
+        var history = new MetricsHistory(host.Metrics.Meter, TimeProvider.System);
+        history.Map(app);
+        return new MemberWebHost(
+            app,
+            host,
+            options,
+            address,
+            portLimits,
+            history,
+            loggerFactory.CreateLogger<MemberWebHost>()
+        );
+    }
+
+    /// <summary>Listens, before the member starts.</summary>
+    /// <exception cref="ServerStartException">
+    /// A port cannot be listened on, or strangers could use a new cluster.
+    /// </exception>
+    public async Task StartAsync(CancellationToken cancellation)
+    {
+        try
+        {
+            await webApp.StartAsync(cancellation);
+        }
+        catch (Exception failure) when (failure is IOException or SocketException)
+        {
+            throw KestrelSetup.CreateBindException(failure, options, address);
+        }
+
+        StartupSecurity.CheckNetworkExposure(host, options, address, log);
+    }
+
+    /// <summary>
+    /// Ends every stream once what it took is answered: before the member stops, so that clients read the end first.
+    /// </summary>
+    public void EndStreams() => _lifetime.StopApplication();
+
+    public async Task StopAsync()
+    {
+        using var timeoutSource = new CancellationTokenSource(CloseTimeout);
+        await webApp.StopAsync(timeoutSource.Token);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        // The last figures go to a collector, if there is one, which holds up no stop when it does not answer.
+        await Task.WhenAny(Task.Run(async () => await webApp.DisposeAsync()), Task.Delay(CloseTimeout));
+        history.Dispose();
+        limits.Dispose();
+    }
+
+    private static void RegisterMetrics(
+        PortLimits limits,
+        MultiProtocolPort apiPort,
+        ServerCertificate? certificate,
+        Meter meter
+    )
+    {
+        if (certificate is not null)
+        {
+            meter.CreateObservableGauge(
+                "ordo.certificate.expiry",
+                () => certificate.Current.ExpiresAt.ToUnixTimeSeconds(),
+                "s",
+                "When the certificate of the member expires, in Unix seconds."
+            );
+        }
+
+        meter.CreateObservableCounter(
+            "ordo.connections.refused",
+            () => limits.RejectedCount,
+            description: "Connections closed because their port had as many as it takes."
+        );
+        meter.CreateObservableCounter(
+            "ordo.connections.silent",
+            () => apiPort.TimedOutCount,
+            description: "Connections to the API port closed because they did not begin to speak in time."
+        );
+    }
+
+    private static void ConfigurePipeline(WebApplication app, MemberHost host, OrdoMemberOptions options)
+    {
+        var frontEnd = new HttpFrontEnd(host, options.RequestDeadline, options.MaxBodyBytes);
+        SlowClientGuard.Use(app, TimeProvider.System);
+        OptionsRequestMiddleware.Use(app);
+        HeadRequestMiddleware.UseRouting(app);
+        BrowserPolicyMiddleware.Use(app, options);
+        var throttle = app.Services.GetRequiredService<AuthenticationThrottle>();
+        new AuthenticationMiddleware(host, options.FirstAdminToken, options.RequestDeadline, throttle).Use(app);
+        ReservingBodyReader.Use(app, app.Services.GetRequiredService<RequestMemoryLimiter>());
+        UnmatchedRouteMiddleware.Use(app);
+        RequestParameterValidator.Use(app);
+        new NextIdsEndpoint(frontEnd).Map(app);
+        new SequenceEndpoints(frontEnd).Map(app);
+        new IdempotencyKeyEndpoint(frontEnd).Map(app);
+        new TopicEndpoints(frontEnd).Map(app);
+        new MessageEndpoints(frontEnd, app.Lifetime.ApplicationStopping).Map(app);
+        new CheckpointEndpoints(frontEnd).Map(app);
+        new SessionEndpoints(frontEnd).Map(app);
+        new ClusterStatusEndpoint(frontEnd).Map(app);
+        new TransferLeaderEndpoint(frontEnd).Map(app);
+        new MembershipEndpoint(frontEnd).Map(app);
+        new AccessEndpoints(frontEnd).Map(app);
+        new QuotaEndpoint(frontEnd).Map(app);
+        new BackupEndpoint(frontEnd).Map(app);
+        new RegisterEndpoints(frontEnd).Map(app);
+        new FenceReleaseEndpoints(frontEnd).Map(app);
+        new HealthEndpoints(frontEnd).Map(app);
+        MetricsEndpoint.Map(app);
+        StatusPage.Map(app);
+        GrpcServices.Map(app);
+        app.MapOpenApi().AllowUnauthenticated();
+    }
+
+    /// <summary>Signals are the executable's business: several members may run in one process.</summary>
+    private sealed class NoopHostLifetime : IHostLifetime
+    {
+        public Task WaitForStartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+        public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    }
+}

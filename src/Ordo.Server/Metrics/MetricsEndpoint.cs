@@ -1,0 +1,48 @@
+using System.Text;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Routing;
+using Ordo.Server.Access;
+using Ordo.Server.Http.OpenApi;
+using Ordo.StateMachine;
+
+namespace Ordo.Server.Metrics;
+
+/// <summary>
+/// <c>GET /metrics</c>: what the member and its process measure, for Prometheus (docs/OPERATIONS.md).
+/// </summary>
+internal sealed class MetricsEndpoint(RequestDelegate exporter)
+{
+    public static void Map(IEndpointRouteBuilder routes)
+    {
+        var exporter = routes.CreateApplicationBuilder().UseOpenTelemetryPrometheusScrapingEndpoint(_ => true).Build();
+        var endpoint = new MetricsEndpoint(exporter);
+        routes
+            .MapGet("/metrics", endpoint.HandleAsync)
+            .RequirePermission(Permission.None)
+            .WithApiDocs(
+                endpoint.HandleAsync,
+                "metrics",
+                "showMetrics",
+                "What the member counts, for Prometheus.",
+                ApiDocs.Response(200, "The figures.", "text/plain", ApiSchemas.Text)
+            );
+    }
+
+    /// <remarks>The exporter writes <c>name{} 1</c> where there is no label. Prometheus takes that for <c>name 1</c>,
+    /// but scripts that take lines apart know the figures by the name alone.</remarks>
+    private async Task HandleAsync(HttpContext context)
+    {
+        var originalBody = context.Response.Body;
+        using var buffer = new MemoryStream();
+        context.Response.Body = buffer;
+        context.Request.Headers.AcceptEncoding = default;
+        await exporter(context);
+        context.Response.Body = originalBody;
+        await context.Response.WriteAsync(
+            Encoding
+                .UTF8.GetString(buffer.GetBuffer(), 0, (int)buffer.Length)
+                .Replace("{} ", " ", StringComparison.Ordinal)
+        );
+    }
+}

@@ -1,0 +1,54 @@
+using System.Buffers;
+using System.IO.Pipelines;
+using System.Text;
+using Microsoft.AspNetCore.Connections;
+
+namespace Ordo.Server.Multiplexing;
+
+/// <summary>Gives a POST or PUT of HTTP/1.0 without a body the length that it does not say.</summary>
+/// <remarks>Such a request has no body (RFC 9112 §6.3), but Kestrel refuses it with an empty 400, before any middleware
+/// of HTTP. nginx makes one of every POST without a body unless it is told otherwise. So a connection that opens with
+/// one, whole and alone, gets the header that is missing, and ends behind the answer.</remarks>
+internal static class Http10ContentLengthFix
+{
+    private const string RequestLineSuffix = " HTTP/1.0\r\n";
+    private const string HeaderTerminator = "\r\n\r\n";
+
+    /// <exception cref="ConnectionResetException">The client is gone.</exception>
+    public static void Apply(ConnectionContext connection)
+    {
+        var (input, output) = (connection.Transport.Input, connection.Transport.Output);
+        if (!input.TryRead(out var read))
+        {
+            return;
+        }
+
+        var request = AddContentLength(read.Buffer);
+        input.AdvanceTo(request is null ? read.Buffer.Start : read.Buffer.End);
+        if (request is not null)
+        {
+            connection.Transport = new DuplexPipe(PipeReader.Create(new ReadOnlySequence<byte>(request)), output);
+        }
+    }
+
+    private static byte[]? AddContentLength(in ReadOnlySequence<byte> bytes)
+    {
+        if (bytes.FirstSpan.IndexOf("HTTP/1.0"u8) < 0)
+        {
+            return null;
+        }
+
+        var text = Encoding.Latin1.GetString(bytes);
+        var headersStart = text.IndexOf('\n', StringComparison.Ordinal) + 1;
+        return
+            text[..headersStart].EndsWith(RequestLineSuffix, StringComparison.Ordinal)
+            && (text.StartsWith("POST ", StringComparison.Ordinal) || text.StartsWith("PUT ", StringComparison.Ordinal))
+            && text.IndexOf(HeaderTerminator, StringComparison.Ordinal) == text.Length - HeaderTerminator.Length
+            && !text.Contains("\nContent-Length:", StringComparison.OrdinalIgnoreCase)
+            && !text.Contains("\nTransfer-Encoding:", StringComparison.OrdinalIgnoreCase)
+            ? Encoding.Latin1.GetBytes(text.Insert(headersStart, "Content-Length: 0\r\nConnection: close\r\n"))
+            : null;
+    }
+
+    private sealed record DuplexPipe(PipeReader Input, PipeWriter Output) : IDuplexPipe;
+}

@@ -1,0 +1,111 @@
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
+using Ordo.Server.Access;
+using Ordo.Server.Http;
+using Ordo.StateMachine;
+
+namespace Ordo.Server;
+
+/// <summary>Limits the memory used by large request bodies, gRPC messages and responses that are in progress.</summary>
+/// <remarks>
+/// Quotas limit the state, but a client decides how long its request or its response stays in a buffer. Each user may
+/// use the same share of this limit as of the quotas, so one user's slow transfers cannot block the others.
+/// </remarks>
+internal sealed class RequestMemoryLimiter(long maxBytes)
+{
+    /// <summary>A body up to this size uses less memory than its connection, so it needs no reservation.</summary>
+    public const int SmallBodyBytes = 16 * 1024;
+
+    public static readonly Problem BusyProblem = Problem.Unavailable(
+        "not-done",
+        "Busy: too many large requests are in progress at this member. Retry after a moment."
+    );
+
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(50);
+
+    private readonly Lock _lock = new();
+    private readonly Dictionary<ulong, long> _bytesByUser = [];
+    private long _reservedBytes;
+
+    /// <summary>Reserves memory until the request ends. Returns the error if there is not enough.</summary>
+    public static Problem? Reserve(HttpContext context, long bytes)
+    {
+        if (bytes <= SmallBodyBytes)
+        {
+            return null;
+        }
+
+        var memory = context.RequestServices.GetRequiredService<RequestMemoryLimiter>();
+        if (memory.TryReserve(Caller.From(context).User, bytes) is not { } reservation)
+        {
+            return BusyProblem;
+        }
+
+        context.Response.RegisterForDispose(reservation);
+        return null;
+    }
+
+    /// <summary>Reserves memory for one page of a stream, and waits until there is enough.</summary>
+    /// <returns>The reservation, to be disposed once the page is sent, or null if the page is small.</returns>
+    public static async ValueTask<IDisposable?> ReserveAsync(
+        HttpContext context,
+        long bytes,
+        CancellationToken cancellation
+    )
+    {
+        if (bytes <= SmallBodyBytes)
+        {
+            return null;
+        }
+
+        var memory = context.RequestServices.GetRequiredService<RequestMemoryLimiter>();
+        while (true)
+        {
+            if (memory.TryReserve(Caller.From(context).User, bytes) is { } reservation)
+            {
+                return reservation;
+            }
+
+            await Task.Delay(RetryInterval, cancellation);
+        }
+    }
+
+    /// <summary>Reserves memory. Returns null if the member or the user has reached the limit.</summary>
+    public IDisposable? TryReserve(AccessUser? user, long bytes)
+    {
+        bytes = Math.Min(bytes, maxBytes / 2); // Otherwise the largest page might never fit.
+        var userId = user?.Id ?? 0;
+        var userLimit = maxBytes * (user?.EffectiveQuotaPercent ?? 100) / 100;
+        lock (_lock)
+        {
+            // A user's first request is exempt from the share, which could be smaller than one message.
+            var userBytes = _bytesByUser.GetValueOrDefault(userId);
+            if (_reservedBytes + bytes > maxBytes || (userBytes > 0 && userBytes + bytes > userLimit))
+            {
+                return null;
+            }
+
+            _reservedBytes += bytes;
+            _bytesByUser[userId] = userBytes + bytes;
+            return new Reservation(this, userId, bytes);
+        }
+    }
+
+    private void Release(ulong userId, long bytes)
+    {
+        lock (_lock)
+        {
+            _reservedBytes -= bytes;
+            _bytesByUser[userId] -= bytes;
+            if (_bytesByUser[userId] == 0)
+            {
+                _bytesByUser.Remove(userId);
+            }
+        }
+    }
+
+    private sealed class Reservation(RequestMemoryLimiter memory, ulong userId, long bytes) : IDisposable
+    {
+        public void Dispose() => memory.Release(userId, bytes);
+    }
+}

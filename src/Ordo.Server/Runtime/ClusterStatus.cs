@@ -1,0 +1,121 @@
+using Ordo.Primitives;
+using Ordo.Raft;
+using Ordo.Replication;
+
+namespace Ordo.Server.Runtime;
+
+/// <summary>A cluster as one of its members sees it (<c>GET /v1/cluster</c>).</summary>
+/// <param name="Id">The id the cluster got when it was formed; null before.</param>
+internal sealed record ClusterStatus(int? Leader, long Term, IReadOnlyList<ClusterMemberInfo> Members, Guid? Id = null)
+{
+    /// <summary>Who was silent since <paramref name="unreachableBefore"/> counts as unreachable.</summary>
+    /// <param name="configuration">The newest roster; null before the cluster is formed.</param>
+    /// <param name="getHandshake">How a member greeted last; null when it did not.</param>
+    internal static ClusterStatus Create(
+        ClusterConfiguration? configuration,
+        IReadOnlyList<ConfiguredMember> configured,
+        Func<int, Handshake?> getHandshake,
+        LocalMemberInfo? info,
+        Instant unreachableBefore
+    )
+    {
+        var entries = (info?.Configuration ?? configuration)?.Members
+            ??
+            [
+                .. configured
+                    .OrderBy(member => member.Id)
+                    .Select(member => new MemberEntry(new MemberId(member.Id), default)),
+            ];
+        return new(
+            info is { Leader.IsNone: false } ? info.Leader.Value : null,
+            info?.Term.Value ?? 0,
+            [
+                .. entries
+                    .Where(entry =>
+                        entry.Id != BootstrapMachine.ExternalBackendId || entries.Count(other => other.IsVoter) > 1
+                    )
+                    .Select(entry =>
+                        CreateMemberInfo(entry, GetApiAddress(entry), info, unreachableBefore) with
+                        {
+                            Version =
+                                entry.Id == info?.Self
+                                    ? ProductVersion.InformationalVersion
+                                    : getHandshake(entry.Id.Value)?.ServerVersion ?? "",
+                        }
+                    ),
+            ],
+            configuration?.ClusterId
+        );
+
+        string GetApiAddress(MemberEntry entry) =>
+            new[] { getHandshake(entry.Id.Value)?.ApiAddress, entry.ApiAddress }.FirstOrDefault(address =>
+                !string.IsNullOrEmpty(address)
+            )
+            ?? configured.FirstOrDefault(member => member.Id == entry.Id.Value)?.ApiAddress
+            ?? "";
+    }
+
+    private static ClusterMemberInfo CreateMemberInfo(
+        MemberEntry entry,
+        string address,
+        LocalMemberInfo? info,
+        Instant unreachableBefore
+    )
+    {
+        var id = entry.Id;
+        var (role, applied) = info switch
+        {
+            null => ("joining", default),
+            _ when entry.IsWaitingToJoin => ("awaited", default),
+            _ when id == info.Self => (FormatRole(info.Role), info.AppliedIndex),
+            _ when id == info.Leader => (
+                FormatRole(ConsensusRole.Leader),
+                info.PeerStatuses.GetValueOrDefault(id).Status?.AppliedIndex ?? default
+            ), // Whom it follows, it hears.
+            _ when !entry.ShouldBeVoter
+                    && !info.Configuration.HasExternalBackend
+                    && info.Configuration.FindMember(info.Self) is { ShouldBeVoter: false } => ("learner", default), // Learners do not hear each other.
+            _ when !info.PeerStatuses.ContainsKey(id) => ("unreachable", default),
+            _ when info.PeerStatuses[id].ReceivedAt < unreachableBefore => (
+                "unreachable",
+                info.PeerStatuses[id].Status.AppliedIndex
+            ),
+            _ => (
+                FormatRole(DemoteStaleLeader(info.PeerStatuses[id].Status.Role)),
+                info.PeerStatuses[id].Status.AppliedIndex
+            ),
+        };
+        role =
+            entry.IsVoter || role is not ("follower" or "candidate") ? role
+            : entry.ShouldBeVoter ? "joining"
+            : "learner";
+        return new ClusterMemberInfo(id.Value, role, entry.IsVoter, applied.Value, address);
+    }
+
+    internal static string FormatRole(ConsensusRole role) =>
+        role switch
+        {
+            ConsensusRole.Leader => "leader",
+            ConsensusRole.Follower => "follower",
+            _ => "candidate",
+        };
+
+    /// <summary>
+    /// What another member last told may be older than what is known of the leader: it does not lead any more.
+    /// </summary>
+    private static ConsensusRole DemoteStaleLeader(ConsensusRole reportedRole) =>
+        reportedRole == ConsensusRole.Leader ? ConsensusRole.Follower : reportedRole;
+}
+
+/// <summary>One member of the cluster.</summary>
+/// <param name="Role">leader, follower, candidate or learner; joining until it votes; awaited while its directory is
+/// lost; unreachable when silent lately.</param>
+/// <param name="Version">Of its program, as it greeted last; empty when that is not known.</param>
+internal sealed record ClusterMemberInfo(
+    int Id,
+    string Role,
+    bool Voter,
+    long Applied,
+    string Address,
+    string Version = ""
+);

@@ -1,0 +1,60 @@
+namespace Ordo.Server.Runtime;
+
+/// <summary>Jobs that are done one after the other, on a thread that is there while there are some.</summary>
+/// <remarks>
+/// No thread of the pool: writing to a disk blocks, and the pool may have one thread only, which the loop needs.
+/// </remarks>
+internal sealed class SerialJobQueue
+{
+    private static readonly TimeSpan IdleTimeout = TimeSpan.FromMilliseconds(20); // The parts of a snapshot follow each other.
+
+    private readonly Queue<Action> _jobs = new(); // Also the lock.
+    private bool _isRunning;
+
+    /// <summary>Completes when all jobs are done.</summary>
+    public Task WhenIdle { get; private set; } = Task.CompletedTask;
+
+    public void Add(IEnumerable<Action> jobs, Action<Action> execute)
+    {
+        foreach (var job in jobs)
+        {
+            lock (_jobs)
+            {
+                _jobs.Enqueue(() => execute(job));
+                Monitor.Pulse(_jobs);
+                if (!_isRunning)
+                {
+                    _isRunning = true;
+                    WhenIdle = Task.Factory.StartNew(
+                        Run,
+                        CancellationToken.None,
+                        TaskCreationOptions.LongRunning,
+                        TaskScheduler.Default
+                    );
+                }
+            }
+        }
+    }
+
+    private void Run()
+    {
+        while (DequeueOrWait() is { } job)
+        {
+            job();
+        }
+    }
+
+    private Action? DequeueOrWait()
+    {
+        lock (_jobs)
+        {
+            if (_jobs.Count == 0)
+            {
+                Monitor.Wait(_jobs, IdleTimeout);
+            }
+
+            _isRunning = _jobs.TryDequeue(out var job);
+            return job;
+        }
+    }
+}

@@ -1,0 +1,73 @@
+using Ordo.Primitives;
+
+namespace Ordo.StateMachine;
+
+/// <summary>The fields that precede every command in the log. They are not part of the request's digest.</summary>
+/// <param name="TimeMs">The cluster time, in Unix milliseconds, or 0 if the leader did not advance it.</param>
+/// <param name="WallClockMs">
+/// The wall clock of the member that received the request, in Unix milliseconds. Commands of the first feature level
+/// do not have it.
+/// </param>
+internal readonly record struct CommandHeader(
+    Origin Origin,
+    long TimeMs,
+    SessionRequestId? Session,
+    long? WallClockMs,
+    Principal Principal
+)
+{
+    private const byte SessionFlag = 1;
+    private const byte WallClockFlag = 2;
+    private const int PrincipalKindShift = 2;
+
+    /// <summary>Returns a message that describes the first invalid field, or null if all are valid.</summary>
+    public string? Validate()
+    {
+        if (!Origin.IsValid)
+        {
+            return "The origin must have a member, a boot number and a number from 1 on.";
+        }
+
+        return TimeMs is < 0 or > CommandCodec.MaxTimeMs || WallClockMs is < 0 or > CommandCodec.MaxTimeMs
+            ? "The time must be 0 to 253402300799999 unix milliseconds (the year 9999)."
+            : Session?.Validate();
+    }
+
+    public void WriteTo(ByteWriter writer)
+    {
+        writer.WriteVarUInt64((ulong)Origin.Member.Value);
+        writer.WriteVarUInt64(Origin.Incarnation);
+        writer.WriteVarUInt64(Origin.CommandNumber);
+        writer.WriteVarUInt64((ulong)TimeMs);
+        var flags = (Session.HasValue ? SessionFlag : 0) | (WallClockMs.HasValue ? WallClockFlag : 0);
+        writer.WriteByte((byte)(flags | ((int)Principal.Kind << PrincipalKindShift)));
+        Session?.WriteTo(writer);
+        if (WallClockMs is { } wallClockMs)
+        {
+            writer.WriteVarUInt64((ulong)wallClockMs);
+        }
+
+        Principal.WriteId(writer);
+    }
+
+    public static CommandHeader Read(ref ByteReader reader)
+    {
+        var origin = new Origin(
+            new MemberId(reader.ReadBoundedInt32(MemberId.MaxValue)),
+            reader.ReadVarUInt64(),
+            reader.ReadVarUInt64()
+        );
+        var timeMs = (long)reader.ReadVarUInt64();
+        var flags = reader.ReadByte();
+        SessionRequestId? session = (flags & SessionFlag) != 0 ? SessionRequestId.Read(ref reader) : null;
+        long? wallClockMs = (flags & WallClockFlag) != 0 ? (long)reader.ReadVarUInt64() : null;
+        var principal = Principal.Read((PrincipalKind)(flags >> PrincipalKindShift), ref reader);
+        var header = new CommandHeader(origin, timeMs, session, wallClockMs, principal);
+        if (header.Validate() is not null || principal.Kind > PrincipalKind.Certificate)
+        {
+            reader.MarkFailed();
+        }
+
+        return header;
+    }
+}

@@ -1,0 +1,93 @@
+using System;
+using System.Collections.Generic;
+
+namespace Ordo.StateMachine;
+
+/// <summary>
+/// The keys of all sequences and topics together (PROMISES 14). A key goes when its time has come, never to make room.
+/// </summary>
+internal sealed class IdempotencyKeyStore(ContentHash contentHash, StateLimits limits, QuotaTable quotas)
+{
+    /// <summary>Every table that is not empty, by its first expiry.</summary>
+    private readonly PriorityQueue<IdempotencyKeyTable, ExpiryEntry> _tablesByExpiry = new();
+
+    public int Count { get; private set; }
+
+    /// <summary>Whether the table has the maximum number of keys that a snapshot may contain.</summary>
+    public bool IsFull => Count >= limits.MaxIdempotencyKeys;
+
+    /// <summary>
+    /// Returns the result that rejects a command, or null if it has no key or its key fits the quota.
+    /// </summary>
+    public CommandResult? CheckQuota(ReadOnlySpan<byte> key, CommandContext context) =>
+        key.IsEmpty ? null : quotas.CheckQuota(QuotaResource.Keys, context.User, MemoryFootprint.ForKey(key.Length));
+
+    /// <summary>Adds a record to the table of its owner. There must be room.</summary>
+    public void Add(IdempotencyKeyTable table, IdempotencyRecord record)
+    {
+        contentHash.Add(table.Add(record));
+        Count++;
+        quotas.Charge(QuotaResource.Keys, record.OwnerId, MemoryFootprint.ForKey(record.Key.Length));
+        if (table.Count == 1)
+        {
+            ScheduleExpiry(table);
+        }
+    }
+
+    /// <summary>
+    /// Removes some expired keys. Expiry, name and age alone decide which, so that every member removes the same.
+    /// </summary>
+    public void RemoveExpired(long timeMs)
+    {
+        var remaining = limits.MaxKeysExpiredPerCommand;
+        while (remaining > 0 && _tablesByExpiry.TryPeek(out var table, out var expiry) && expiry.TimeMs <= timeMs)
+        {
+            do
+            {
+                RefundQuota(table.Oldest);
+                contentHash.Remove(table.RemoveOldest());
+                Count--;
+                remaining--;
+            } while (remaining > 0 && table.Count > 0 && table.NextExpiryMs <= timeMs);
+
+            _tablesByExpiry.Dequeue();
+            if (table.Count > 0)
+            {
+                ScheduleExpiry(table);
+            }
+        }
+    }
+
+    /// <summary>Forgets all keys of an owner that is removed.</summary>
+    public void RemoveTable(IdempotencyKeyTable table)
+    {
+        if (table.Count > 0)
+        {
+            contentHash.Remove(table.HashSum);
+            Count -= table.Count;
+            _tablesByExpiry.Remove(table, out _, out _);
+            foreach (var record in table.Capture().EnumerateRecords())
+            {
+                RefundQuota(record);
+            }
+        }
+    }
+
+    private void RefundQuota(IdempotencyRecord record) =>
+        quotas.Refund(QuotaResource.Keys, record.OwnerId, MemoryFootprint.ForKey(record.Key.Length));
+
+    private void ScheduleExpiry(IdempotencyKeyTable table) =>
+        _tablesByExpiry.Enqueue(table, new ExpiryEntry(table.NextExpiryMs, table.ScopeName));
+}
+
+/// <summary>
+/// When something of a name goes. Time and name alone decide about the order, so that it is the same on every member.
+/// </summary>
+internal readonly record struct ExpiryEntry(long TimeMs, string Name) : IComparable<ExpiryEntry>
+{
+    public int CompareTo(ExpiryEntry other)
+    {
+        var byTime = TimeMs.CompareTo(other.TimeMs);
+        return byTime != 0 ? byTime : string.CompareOrdinal(Name, other.Name);
+    }
+}

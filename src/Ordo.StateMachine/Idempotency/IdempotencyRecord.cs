@@ -1,0 +1,119 @@
+using System;
+using Ordo.Primitives;
+
+namespace Ordo.StateMachine;
+
+/// <summary>One key and what it got, kept as the very bytes that are hashed and stand in the image.</summary>
+/// <remarks>
+/// One small immutable array per key keeps a million keys near 120 MB, and lets an image share them with the state.
+/// </remarks>
+internal readonly struct IdempotencyRecord
+{
+    private const int KeyOffset = 2;
+
+    private IdempotencyRecord(byte[] bytes) => Bytes = bytes;
+
+    /// <summary>The record: kind, key length (one byte), key, request, first id, expiry, owner.</summary>
+    public byte[] Bytes { get; }
+
+    public ReadOnlySpan<byte> Key => Bytes.AsSpan(KeyOffset, Bytes[KeyOffset - 1]);
+
+    /// <summary>The ordered time, in unix milliseconds, from which on the key is forgotten.</summary>
+    public long ExpiresAtMs => Read().ExpiresAtMs;
+
+    /// <summary>The user whose quota the key counts against, or 0.</summary>
+    public ulong OwnerId
+    {
+        get
+        {
+            var reader = CreateFieldReader();
+            Read(ref reader);
+            return reader.ReadVarUInt64();
+        }
+    }
+
+    public static IdempotencyRecord Create(
+        ByteWriter scratch,
+        RecordKind kind,
+        ReadOnlySpan<byte> key,
+        RequestFingerprint request,
+        long first,
+        long expiresAtMs,
+        ulong owner
+    )
+    {
+        scratch.Clear();
+        scratch.WriteByte((byte)kind);
+        scratch.WriteByte((byte)key.Length);
+        scratch.WriteBytes(key);
+        scratch.WriteVarUInt64(request.PackedValue);
+        scratch.WriteVarUInt64((ulong)first);
+        scratch.WriteVarUInt64((ulong)expiresAtMs);
+        scratch.WriteVarUInt64(owner);
+        return new IdempotencyRecord(scratch.ToArray());
+    }
+
+    /// <summary>Takes a record out of an image; false when it is none.</summary>
+    public static bool TryRead(ReadOnlySpan<byte> bytes, out IdempotencyRecord record)
+    {
+        record = default;
+        if (bytes.Length < KeyOffset || bytes.Length - KeyOffset < bytes[KeyOffset - 1])
+        {
+            return false;
+        }
+
+        record = new IdempotencyRecord(bytes.ToArray());
+        var reader = record.CreateFieldReader();
+        var (_, first, expiresAtMs) = Read(ref reader);
+        reader.ReadVarUInt64(); // The owner.
+        return reader.IsFullyConsumed
+            && IdempotencyKeyRules.IsValid(record.Key)
+            && first >= 0
+            && expiresAtMs is >= 0 and <= CommandCodec.MaxTimeMs + IdempotencyKeyRules.MaxRetentionMs;
+    }
+
+    public (RequestFingerprint Request, long First, long ExpiresAtMs) Read()
+    {
+        var reader = CreateFieldReader();
+        return Read(ref reader);
+    }
+
+    private static (RequestFingerprint Request, long First, long ExpiresAtMs) Read(ref ByteReader reader) =>
+        (new RequestFingerprint(reader.ReadVarUInt64()), (long)reader.ReadVarUInt64(), (long)reader.ReadVarUInt64());
+
+    private ByteReader CreateFieldReader() => new(Bytes.AsSpan(KeyOffset + Bytes[KeyOffset - 1]));
+}
+
+/// <summary>
+/// What a request says besides its sequence and its key, kept whole because that is shorter; of a publication a digest.
+/// </summary>
+internal readonly record struct RequestFingerprint(ulong PackedValue)
+{
+    public RequestFingerprint(int count, bool createIfMissing)
+        : this(((ulong)count << 1) | (createIfMissing ? 1UL : 0UL)) { }
+
+    private const int CountBits = 20;
+    private const int DateShift = 1 + CountBits;
+    private const int VoidedShift = DateShift + 20;
+    private const ulong FieldMask = (1 << CountBits) - 1;
+
+    /// <summary>
+    /// The request for numbers of a register; the date is what they got, as a key counts whatever date comes with it.
+    /// </summary>
+    public RequestFingerprint(int count, DateOnly date)
+        : this(((ulong)count << 1) | ((ulong)date.DayNumber << DateShift)) { }
+
+    public int Count => (int)((PackedValue >> 1) & FieldMask);
+
+    public DateOnly Date => DateOnly.FromDayNumber((int)((PackedValue >> DateShift) & FieldMask));
+
+    /// <summary>Whether some number of it became void: whoever asks again must not use it.</summary>
+    public bool IsVoided => PackedValue >> VoidedShift == 1;
+
+    public RequestFingerprint AsVoided => new(PackedValue | (1UL << VoidedShift));
+
+    public bool IsValid =>
+        Count is >= 1 and <= SequenceRules.MaxCount
+        && PackedValue >> VoidedShift <= 1
+        && (int)((PackedValue >> DateShift) & FieldMask) <= PeriodRule.MaxDate.DayNumber;
+}

@@ -1,0 +1,113 @@
+using System;
+using System.Collections.Generic;
+using System.Diagnostics;
+
+namespace Ordo.StateMachine;
+
+/// <summary>
+/// The keys of one sequence in the order in which they came, which is the order in which they expire.
+/// </summary>
+/// <remarks>
+/// Chunks are only written behind their last record: a captured range stays as it is, and capturing costs nothing.
+/// </remarks>
+internal sealed class KeyExpiryQueue
+{
+    private const int MinChunkSize = 4; // Small, for the many sequences with few keys.
+    private const int MaxChunkSize = 512; // Chunks double up to this: 4 KiB of references.
+
+    private Chunk _head = new(MinChunkSize);
+    private Chunk _tail;
+    private int _headIndex;
+    private int _tailIndex;
+
+    public KeyExpiryQueue() => _tail = _head;
+
+    public int Count { get; private set; }
+
+    /// <summary>The record added last. There must be one.</summary>
+    public IdempotencyRecord Last => _tail.Records[_tailIndex - 1];
+
+    /// <summary>The record that expires first. There must be one.</summary>
+    public IdempotencyRecord Peek()
+    {
+        if (Count == 0)
+        {
+            throw new UnreachableException("An empty queue has no head.");
+        }
+
+        if (_headIndex == _head.Records.Length)
+        {
+            _head = _head.Next ?? throw new UnreachableException("A counted record has a chunk.");
+            _headIndex = 0;
+        }
+
+        return _head.Records[_headIndex];
+    }
+
+    public void Enqueue(IdempotencyRecord record)
+    {
+        if (_tailIndex == _tail.Records.Length)
+        {
+            _tail.Next = new Chunk(Math.Min(_tail.Records.Length * 2, MaxChunkSize));
+            _tail = _tail.Next;
+            _tailIndex = 0;
+        }
+
+        _tail.Records[_tailIndex++] = record;
+        Count++;
+    }
+
+    public IdempotencyRecord Dequeue()
+    {
+        var record = Peek();
+        _headIndex++;
+        Count--;
+        if (Count == 0)
+        {
+            // The old chunk still references its records, which no longer count against any quota.
+            _head = _tail = new Chunk(MinChunkSize);
+            _headIndex = _tailIndex = 0;
+        }
+
+        return record;
+    }
+
+    /// <summary>All records of now. The range may be read on another thread.</summary>
+    public CapturedRange Capture() => new(_head, _headIndex, Count);
+
+    /// <summary>A part of a queue that does not change any more.</summary>
+    internal readonly struct CapturedRange(Chunk? head, int headIndex, int count)
+    {
+        /// <summary>Writes the records in their order; the seed says whose keys they are.</summary>
+        public void WriteTo(StateSnapshotWriter writer, ulong seed)
+        {
+            foreach (var record in EnumerateRecords())
+            {
+                writer.WriteRecord(record.Bytes, seed);
+            }
+        }
+
+        public IEnumerable<IdempotencyRecord> EnumerateRecords()
+        {
+            var chunk = head;
+            var index = headIndex;
+            for (var remaining = count; remaining > 0; remaining--)
+            {
+                if (index == chunk!.Records.Length)
+                {
+                    chunk = chunk.Next;
+                    index = 0;
+                }
+
+                yield return chunk!.Records[index++];
+            }
+        }
+    }
+
+    internal sealed class Chunk(int size)
+    {
+        public IdempotencyRecord[] Records { get; } = new IdempotencyRecord[size];
+
+        public Chunk? Next { get; set; }
+    }
+}

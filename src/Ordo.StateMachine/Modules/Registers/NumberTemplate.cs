@@ -1,0 +1,52 @@
+using System;
+using System.Collections.Generic;
+using System.Globalization;
+using Ordo.Primitives;
+
+namespace Ordo.StateMachine;
+
+/// <summary>
+/// How the numbers of one date are printed: what stands before and behind the id, and how many digits it has at least.
+/// </summary>
+public sealed record NumberTemplate(DateOnly Date, string Prefix, int MinDigits, string Suffix)
+{
+    private const string Zeros = "000000000000000000";
+
+    /// <summary>The date as answers have it, such as 2026-12-31.</summary>
+    public string DateText { get; } = Date.ToString("O", CultureInfo.InvariantCulture);
+
+    public string Format(long id)
+    {
+        Span<char> number = stackalloc char[Zeros.Length + 1];
+        id.TryFormat(number, out var length, provider: CultureInfo.InvariantCulture);
+        return string.Concat(Prefix, Zeros.AsSpan(0, Math.Max(0, MinDigits - length)), number[..length], Suffix);
+    }
+
+    /// <summary>Several numbers, with a line each: no format has an end of line.</summary>
+    public string FormatLines(long first, long last) =>
+        first == last ? Format(first) : string.Join('\n', FormatRange(first, last));
+
+    public IEnumerable<string> FormatRange(long first, long last)
+    {
+        for (var id = first; id <= last; id++)
+        {
+            yield return Format(id);
+        }
+    }
+
+    internal void WriteTo(ByteWriter writer)
+    {
+        writer.WriteVarUInt64((ulong)Date.DayNumber);
+        writer.WriteString(Prefix);
+        writer.WriteByte((byte)MinDigits);
+        writer.WriteString(Suffix);
+    }
+
+    internal static NumberTemplate Read(ref ByteReader reader) =>
+        new(
+            DateOnly.FromDayNumber(reader.ReadBoundedInt32(DateOnly.MaxValue.DayNumber)),
+            reader.ReadString(),
+            reader.ReadByte(),
+            reader.ReadString()
+        );
+}

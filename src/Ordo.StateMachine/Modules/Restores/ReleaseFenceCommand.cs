@@ -1,0 +1,110 @@
+using System.Collections.Generic;
+using System.Linq;
+using Ordo.Primitives;
+
+namespace Ordo.StateMachine;
+
+/// <summary>Lifts fences in a restored cluster. Repeating a release has no further effect.</summary>
+/// <remarks>
+/// A release that has only a name states that nothing was issued after the latest backup. Neither that statement nor
+/// <see cref="SkipCount"/> lifts a fence that is <see cref="FenceState.Inherited"/>.
+/// </remarks>
+/// <param name="Name">The sequence, or an empty string for everything that the latest restore fenced.</param>
+/// <param name="LastUsedId">
+/// The last ID in use, or 0. The sequence continues above it, and is created if the backup does not know it.
+/// </param>
+/// <param name="SkipCount">
+/// The number of IDs to skip, or 0. It does not release registers, or sequences that the backup does not know.
+/// </param>
+public sealed record ReleaseFenceCommand(string Name, long LastUsedId = 0, long SkipCount = 0) : Command
+{
+    private const int MaxNumbers = 1000;
+
+    /// <summary>
+    /// The last number in use, as it is printed, of each period of a register that is to be released.
+    /// </summary>
+    public IReadOnlyList<string> LastUsedNumbers { get; init; } = [];
+
+    /// <summary>
+    /// Releases only what the backup does not know: new sequence names if <see cref="Name"/> is empty, and otherwise
+    /// new periods of that register. Everything that the backup knows stays fenced.
+    /// </summary>
+    public bool AllowNew { get; init; }
+
+    /// <summary>
+    /// States that the sequence has never issued a number, in this cluster or in any that it was restored from.
+    /// </summary>
+    public bool NeverUsed { get; init; }
+
+    internal override CommandKind Kind =>
+        LastUsedNumbers.Count == 0 ? CommandKind.ReleaseFence : CommandKind.ReleaseRegisterFence;
+
+    public override string? Validate() =>
+        (Name.Length == 0 ? null : SequenceName.Validate(Name))
+        ?? (
+            AllowNew && (LastUsedId != 0 || SkipCount != 0 || LastUsedNumbers.Count > 0)
+                ? "allowNew cannot be combined with above or advance. Send separate requests."
+                : null
+        )
+        ?? (
+            NeverUsed
+            && (Name.Length == 0 || AllowNew || LastUsedId != 0 || SkipCount != 0 || LastUsedNumbers.Count > 0)
+                ? "neverUsed applies to one sequence, and cannot be combined with other fields."
+                : null
+        )
+        ?? (LastUsedId < 0 || SkipCount < 0 ? "An id, and a number of ids to leave out, is 0 or more." : null)
+        ?? (
+            LastUsedId > 0 && (SkipCount > 0 || Name.Length == 0)
+                ? "An id is for one sequence, and without a number of ids to leave out."
+                : null
+        )
+        ?? (
+            LastUsedNumbers.Count > 0
+            && (
+                LastUsedId > 0
+                || SkipCount > 0
+                || Name.Length == 0
+                || LastUsedNumbers.Count > MaxNumbers
+                || LastUsedNumbers.Any(static number => number is not { Length: > 0 and <= 2 * NumberFormat.MaxLength })
+            )
+                ? $"Printed numbers are for one sequence, at most {MaxNumbers} of them, and without anything else."
+                : null
+        );
+
+    internal override void WriteFields(ByteWriter writer)
+    {
+        writer.WriteString(Name);
+        if (LastUsedNumbers.Count == 0)
+        {
+            writer.WriteVarUInt64((ulong)LastUsedId);
+            writer.WriteVarUInt64((ulong)SkipCount);
+            writer.WriteBool(AllowNew);
+            writer.WriteBool(NeverUsed);
+            return;
+        }
+
+        writer.WriteVarUInt64((ulong)LastUsedNumbers.Count);
+        foreach (var number in LastUsedNumbers)
+        {
+            writer.WriteString(number);
+        }
+    }
+
+    /// <summary>Reads the command with printed numbers.</summary>
+    internal static ReleaseFenceCommand ReadWithNumbers(scoped ref ByteReader reader)
+    {
+        var (name, numbers) = (reader.ReadString(), new List<string>());
+        for (var remaining = reader.ReadBoundedInt32(MaxNumbers); remaining > 0 && !reader.HasFailed; remaining--)
+        {
+            numbers.Add(reader.ReadString());
+        }
+
+        var command = new ReleaseFenceCommand(name) { LastUsedNumbers = numbers };
+        if (numbers.Count == 0 || reader.HasFailed || command.Validate() is not null)
+        {
+            reader.MarkFailed();
+        }
+
+        return command;
+    }
+}

@@ -1,0 +1,181 @@
+using System;
+using System.Text;
+using Ordo.Primitives;
+
+namespace Ordo.StateMachine;
+
+/// <summary>
+/// The fields of a command on a sequence, read in place. Each kind of command sets its own; the others are empty.
+/// </summary>
+internal ref struct SequenceCommandFields
+{
+    public ReadOnlySpan<byte> Name { get; private set; }
+
+    public int Count { get; private set; }
+
+    public bool CreateIfMissing { get; private set; }
+
+    /// <summary>The key; empty when there is none.</summary>
+    public ReadOnlySpan<byte> IdempotencyKey { get; private set; }
+
+    public long Start { get; private set; }
+
+    public long Step { get; private set; }
+
+    /// <summary>How long keys are kept, in milliseconds; 0 when the command does not say.</summary>
+    public long KeyRetentionMs { get; private set; }
+
+    /// <summary>
+    /// Above which id a sequence goes on, and how many ids it leaves out; 0 when the command does not say.
+    /// </summary>
+    public long LastUsedId { get; private set; }
+
+    public long SkipCount { get; private set; }
+
+    public bool AllowNew { get; private set; }
+
+    public bool NeverUsed { get; private set; }
+
+    /// <summary>
+    /// Reads the fields of a command of this kind; the reader fails when they break a rule, and for any other kind.
+    /// </summary>
+    public static SequenceCommandFields Read(CommandKind kind, scoped ref ByteReader reader)
+    {
+        switch (kind)
+        {
+            case CommandKind.NextIds:
+                return ReadNext(ref reader);
+            case CommandKind.CreateSequence:
+                return ReadCreate(ref reader);
+            case CommandKind.RemoveSequence:
+                return ReadRemove(ref reader);
+            case CommandKind.SetKeyRetention:
+                return ReadSetKeyRetention(ref reader);
+            case CommandKind.ReleaseFence:
+                return ReadRelease(ref reader);
+            default:
+                reader.MarkFailed();
+                return default;
+        }
+    }
+
+    public readonly Command ToCommand(CommandKind kind) =>
+        kind switch
+        {
+            CommandKind.NextIds => new NextIdsCommand(
+                Encoding.ASCII.GetString(Name),
+                Count,
+                CreateIfMissing,
+                IdempotencyKey.IsEmpty ? null : Encoding.ASCII.GetString(IdempotencyKey)
+            ),
+            CommandKind.CreateSequence => new CreateSequenceCommand(
+                Encoding.ASCII.GetString(Name),
+                Start,
+                Step,
+                KeyRetentionMs == 0 ? null : KeyRetentionMs
+            ),
+            CommandKind.RemoveSequence => new RemoveSequenceCommand(Encoding.ASCII.GetString(Name)),
+            CommandKind.ReleaseFence => new ReleaseFenceCommand(Encoding.ASCII.GetString(Name), LastUsedId, SkipCount)
+            {
+                AllowNew = AllowNew,
+                NeverUsed = NeverUsed,
+            },
+            _ => new SetKeyRetentionCommand(Encoding.ASCII.GetString(Name), KeyRetentionMs),
+        };
+
+    private static SequenceCommandFields ReadNext(scoped ref ByteReader reader)
+    {
+        var request = new SequenceCommandFields
+        {
+            Name = reader.ReadLengthPrefixedBytes(),
+            Count = reader.ReadBoundedInt32(SequenceRules.MaxCount),
+            CreateIfMissing = reader.ReadBool(),
+            IdempotencyKey = reader.ReadLengthPrefixedBytes(),
+        };
+        if (
+            !SequenceName.IsValid(request.Name)
+            || request.Count == 0
+            || !(request.IdempotencyKey.IsEmpty || IdempotencyKeyRules.IsValid(request.IdempotencyKey))
+        )
+        {
+            reader.MarkFailed();
+        }
+
+        return request;
+    }
+
+    private static SequenceCommandFields ReadCreate(scoped ref ByteReader reader)
+    {
+        var request = new SequenceCommandFields
+        {
+            Name = reader.ReadLengthPrefixedBytes(),
+            Start = (long)reader.ReadVarUInt64(),
+            Step = (long)reader.ReadVarUInt64(),
+            KeyRetentionMs = (long)reader.ReadVarUInt64(),
+        };
+        var error = SequenceRules.ValidateStart(request.Start)
+            ?? SequenceRules.ValidateStep(request.Step)
+            ?? (request.KeyRetentionMs == 0 ? null : IdempotencyKeyRules.ValidateRetention(request.KeyRetentionMs));
+        if (error is not null || !SequenceName.IsValid(request.Name))
+        {
+            reader.MarkFailed();
+        }
+
+        return request;
+    }
+
+    private static SequenceCommandFields ReadRemove(scoped ref ByteReader reader)
+    {
+        var request = new SequenceCommandFields { Name = reader.ReadLengthPrefixedBytes() };
+        if (!SequenceName.IsValid(request.Name))
+        {
+            reader.MarkFailed();
+        }
+
+        return request;
+    }
+
+    private static SequenceCommandFields ReadRelease(scoped ref ByteReader reader)
+    {
+        var request = new SequenceCommandFields
+        {
+            Name = reader.ReadLengthPrefixedBytes(),
+            LastUsedId = (long)reader.ReadVarUInt64(),
+            SkipCount = (long)reader.ReadVarUInt64(),
+            AllowNew = reader.ReadBool(),
+            NeverUsed = reader.ReadBool(),
+        };
+        if (
+            request.LastUsedId < 0
+            || request.SkipCount < 0
+            || (request.AllowNew && (request.LastUsedId > 0 || request.SkipCount > 0))
+            || (request.NeverUsed && (request.Name.IsEmpty || request.AllowNew))
+            || (request.NeverUsed && (request.LastUsedId > 0 || request.SkipCount > 0))
+            || (request.LastUsedId > 0 && (request.SkipCount > 0 || request.Name.IsEmpty))
+            || !(request.Name.IsEmpty || SequenceName.IsValid(request.Name))
+        )
+        {
+            reader.MarkFailed();
+        }
+
+        return request;
+    }
+
+    private static SequenceCommandFields ReadSetKeyRetention(scoped ref ByteReader reader)
+    {
+        var request = new SequenceCommandFields
+        {
+            Name = reader.ReadLengthPrefixedBytes(),
+            KeyRetentionMs = (long)reader.ReadVarUInt64(),
+        };
+        if (
+            !SequenceName.IsValid(request.Name)
+            || IdempotencyKeyRules.ValidateRetention(request.KeyRetentionMs) is not null
+        )
+        {
+            reader.MarkFailed();
+        }
+
+        return request;
+    }
+}

@@ -1,0 +1,102 @@
+using System;
+using System.Text;
+using Ordo.Primitives;
+
+namespace Ordo.StateMachine;
+
+/// <summary>One sequence. Before its first id is given, the last one is start − step.</summary>
+public readonly record struct SequenceState(string Name, long Start, long Step, long LastId, long KeyRetentionMs)
+    : IStateRecord
+{
+    /// <summary>The user whose quota the sequence counts against, or 0.</summary>
+    internal ulong OwnerId { get; init; }
+
+    /// <summary>
+    /// If a release of a fenced name created this sequence with assumed settings, the time of the backup, in Unix
+    /// milliseconds. Otherwise 0. Removing such a sequence fences its name again.
+    /// </summary>
+    internal long AssumedSettingsBackupMs { get; init; }
+
+    public static SequenceState Create(string name, long start, long step, long keyRetentionMs) =>
+        new(name, start, step, start - step, keyRetentionMs);
+
+    /// <summary>The id that comes next; 2⁶³ − 1 when none does.</summary>
+    internal long NextId => LastId > long.MaxValue - Step ? long.MaxValue : LastId + Step;
+
+    /// <summary>
+    /// The sequence after <paramref name="count"/> more ids; false, and no change, when they would pass 2⁶³ − 1.
+    /// </summary>
+    internal bool TryAdvance(int count, out SequenceState next)
+    {
+        var distance = count * Step; // At most 10⁵ · 10⁹: no overflow.
+        var exhausted = LastId > long.MaxValue - distance;
+        next = exhausted ? this : this with { LastId = LastId + distance };
+        return !exhausted;
+    }
+
+    /// <summary>
+    /// The sequence with its next id above this one; false, and no change, when there is none below 2⁶³.
+    /// </summary>
+    internal bool TrySkipPast(long id, out SequenceState next)
+    {
+        var steps = id <= LastId ? 0 : (((Int128)id - LastId) + Step - 1) / Step;
+        return TrySkip(steps, out next);
+    }
+
+    /// <summary>
+    /// The sequence without so many of its next ids; false, and no change, when there are not as many and one more.
+    /// </summary>
+    internal bool TrySkip(Int128 count, out SequenceState next)
+    {
+        var last = LastId + (count * Step);
+        var exhausted = last > long.MaxValue - Step;
+        next = exhausted ? this : this with { LastId = (long)last };
+        return !exhausted;
+    }
+
+    void IStateRecord.WriteTo(ByteWriter writer)
+    {
+        writer.WriteByte((byte)RecordKind.Sequence);
+        writer.WriteByte((byte)Name.Length);
+        Encoding.ASCII.GetBytes(Name, writer.Reserve(Name.Length));
+        writer.WriteUInt64((ulong)Start);
+        writer.WriteUInt64((ulong)Step);
+        writer.WriteUInt64((ulong)LastId);
+        writer.WriteUInt64((ulong)KeyRetentionMs);
+        writer.WriteVarUInt64(OwnerId);
+        writer.WriteVarUInt64((ulong)AssumedSettingsBackupMs);
+    }
+
+    internal static SequenceState Read(ref ByteReader reader)
+    {
+        var name = reader.ReadBytes(reader.ReadByte());
+        var row = new SequenceState(
+            Encoding.ASCII.GetString(name),
+            (long)reader.ReadUInt64(),
+            (long)reader.ReadUInt64(),
+            (long)reader.ReadUInt64(),
+            (long)reader.ReadUInt64()
+        )
+        {
+            OwnerId = reader.ReadVarUInt64(),
+            AssumedSettingsBackupMs = (long)reader.ReadVarUInt64(),
+        };
+        if (!SequenceName.IsValid(name) || !row.IsValid)
+        {
+            reader.MarkFailed();
+        }
+
+        return row;
+    }
+
+    private bool IsValid =>
+        (
+            SequenceRules.ValidateStart(Start)
+            ?? SequenceRules.ValidateStep(Step)
+            ?? IdempotencyKeyRules.ValidateRetention(KeyRetentionMs)
+        )
+            is null
+        && AssumedSettingsBackupMs is >= 0 and <= CommandCodec.MaxTimeMs
+        && LastId >= Start - Step
+        && (ulong)(LastId - (Start - Step)) % (ulong)Step == 0;
+}

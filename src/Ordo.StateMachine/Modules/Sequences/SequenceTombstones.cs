@@ -1,0 +1,126 @@
+using System;
+using System.Collections.Generic;
+using System.Linq;
+using System.Text;
+using Ordo.Primitives;
+
+namespace Ordo.StateMachine;
+
+/// <summary>The removed names, in the order of their removal. <see cref="SequenceTable"/> keeps their hashes.</summary>
+internal sealed class SequenceTombstones
+{
+    private readonly Dictionary<string, LinkedListNode<TombstoneRow>> _byName = [];
+    private readonly Dictionary<ulong, LinkedList<TombstoneRow>> _byOwner = [];
+    private ulong _lastPosition;
+
+    public int Count => _byName.Count;
+
+    /// <summary>All names, in no particular order.</summary>
+    public IEnumerable<string> Names => _byName.Keys;
+
+    public bool TryFind(string name, out TombstoneRow row)
+    {
+        var found = _byName.TryGetValue(name, out var node);
+        row = found ? node!.ValueRef : default;
+        return found;
+    }
+
+    /// <summary>Adds a name; false when it is there, or was not removed later than all others.</summary>
+    public bool TryAdd(in TombstoneRow row)
+    {
+        if (row.Position <= _lastPosition || _byName.ContainsKey(row.Name))
+        {
+            return false;
+        }
+
+        if (!_byOwner.TryGetValue(row.OwnerId, out var rows))
+        {
+            rows = _byOwner[row.OwnerId] = [];
+        }
+
+        _byName.Add(row.Name, rows.AddLast(row));
+        _lastPosition = row.Position;
+        return true;
+    }
+
+    public bool TryRemove(string name, out TombstoneRow row)
+    {
+        var found = TryFind(name, out row);
+        if (found)
+        {
+            _byName.Remove(name, out var node);
+            var rows = node!.List!;
+            rows.Remove(node);
+            if (rows.Count == 0)
+            {
+                _byOwner.Remove(row.OwnerId);
+            }
+        }
+
+        return found;
+    }
+
+    /// <summary>
+    /// Forgets the oldest name of the user who has removed the most, and returns it. There must be one.
+    /// </summary>
+    /// <remarks>
+    /// A forgotten name starts at 1 again, so one user must not be able to push out the names of others.
+    /// </remarks>
+    public TombstoneRow EvictOne()
+    {
+        var oldest = _byOwner.MaxBy(owner => (owner.Value.Count, owner.Key)).Value.First!.Value;
+        TryRemove(oldest.Name, out _);
+        return oldest;
+    }
+
+    public TombstonesSnapshotSection Capture() => new([.. _byOwner.Values.SelectMany(rows => rows)]);
+}
+
+/// <summary>The removed names at one position. They are written in the order of their removal.</summary>
+internal sealed class TombstonesSnapshotSection(TombstoneRow[] rows) : ISnapshotSection
+{
+    public RecordKind Kind => RecordKind.RemovedSequence;
+
+    public void WriteTo(StateSnapshotWriter writer)
+    {
+        Array.Sort(rows, static (x, y) => x.Position.CompareTo(y.Position));
+        foreach (ref readonly var row in rows.AsSpan())
+        {
+            writer.WriteRecord(row);
+        }
+    }
+}
+
+/// <summary>
+/// A name that was removed: at which position, and the id with which its sequence would have gone on.
+/// </summary>
+internal readonly record struct TombstoneRow(ulong Position, string Name, long NextId, ulong OwnerId) : IStateRecord
+{
+    public void WriteTo(ByteWriter writer)
+    {
+        writer.WriteByte((byte)RecordKind.RemovedSequence);
+        writer.WriteUInt64(Position);
+        writer.WriteByte((byte)Name.Length);
+        Encoding.ASCII.GetBytes(Name, writer.Reserve(Name.Length));
+        writer.WriteUInt64((ulong)NextId);
+        writer.WriteVarUInt64(OwnerId);
+    }
+
+    public static TombstoneRow Read(ref ByteReader reader)
+    {
+        var position = reader.ReadUInt64();
+        var name = reader.ReadBytes(reader.ReadByte());
+        var row = new TombstoneRow(
+            position,
+            Encoding.ASCII.GetString(name),
+            (long)reader.ReadUInt64(),
+            reader.ReadVarUInt64()
+        );
+        if (!SequenceName.IsValid(name) || row.NextId < 0)
+        {
+            reader.MarkFailed();
+        }
+
+        return row;
+    }
+}

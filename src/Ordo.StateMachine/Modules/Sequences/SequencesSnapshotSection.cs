@@ -1,0 +1,22 @@
+using System;
+
+namespace Ordo.StateMachine;
+
+/// <summary>The sequences and their keys at one position. Rows are copies, keys are shared.</summary>
+internal sealed class SequencesSnapshotSection(SequencesSnapshotSection.Row[] rows) : ISnapshotSection
+{
+    public RecordKind Kind => RecordKind.Sequence;
+
+    /// <summary>Writes each sequence, by name, and behind it its keys in the order in which they expire.</summary>
+    public void WriteTo(StateSnapshotWriter writer)
+    {
+        Array.Sort(rows, static (x, y) => string.CompareOrdinal(x.Sequence.Name, y.Sequence.Name));
+        foreach (ref readonly var row in rows.AsSpan())
+        {
+            writer.WriteRecord(row.Sequence);
+            row.Keys.WriteTo(writer, IdempotencyKeyTable.ComputeHashSeed(row.Sequence.Name));
+        }
+    }
+
+    internal readonly record struct Row(SequenceState Sequence, KeyExpiryQueue.CapturedRange Keys);
+}

@@ -1,0 +1,179 @@
+using System;
+using System.Text;
+using Ordo.Primitives;
+
+namespace Ordo.StateMachine;
+
+/// <summary>
+/// The fields of a command on a topic, read in place. Each kind of command sets its own; the others are empty.
+/// </summary>
+internal ref struct TopicCommandFields
+{
+    public ReadOnlySpan<byte> Name { get; private set; }
+
+    /// <summary>Of a publication; empty when there is none.</summary>
+    public ReadOnlySpan<byte> IdempotencyKey { get; private set; }
+
+    /// <summary>Whether a publication creates the topic, a setting changes it, or a reader may go back.</summary>
+    public bool OptionFlag { get; private set; }
+
+    /// <summary>How many messages there are, or which part of a checkpoint, or how many parts.</summary>
+    public int Count { get; private set; }
+
+    /// <summary>
+    /// The messages one behind the other (<see cref="ReadMessage"/>), or the bytes of a checkpoint's part.
+    /// </summary>
+    public ReadOnlySpan<byte> Payload { get; private set; }
+
+    public ReadOnlySpan<byte> ConsumerName { get; private set; }
+
+    public long Offset { get; private set; }
+
+    /// <summary>The topic that the offset is of; 0 for whichever has the name.</summary>
+    public ulong TopicId { get; private set; }
+
+    public ulong UploadId { get; private set; }
+
+    public TopicRetention Retention { get; private set; }
+
+    /// <summary>
+    /// Reads the fields of a command of this kind; the reader fails when they break a rule, and for any other kind.
+    /// </summary>
+    public static TopicCommandFields Read(CommandKind kind, scoped ref ByteReader reader)
+    {
+        var request = new TopicCommandFields { Name = reader.ReadLengthPrefixedBytes() };
+        var isValid =
+            SequenceName.IsValid(request.Name)
+            && kind switch
+            {
+                CommandKind.Publish => request.ReadPublish(ref reader),
+                CommandKind.SetTopic => request.ReadRetention(ref reader),
+                CommandKind.RemoveTopic => true,
+                CommandKind.SetConsumerOffset => request.ReadConsumerOffset(ref reader),
+                CommandKind.SkipMessage => request.ReadOffset(ref reader),
+                CommandKind.CheckpointPart => request.ReadCheckpointPart(ref reader),
+                CommandKind.SealCheckpoint => request.ReadCheckpointSeal(ref reader),
+                _ => false,
+            };
+        if (!isValid)
+        {
+            reader.MarkFailed();
+        }
+
+        return request;
+    }
+
+    /// <summary>Reads one message of a publication's <see cref="Payload"/>.</summary>
+    public static void ReadMessage(
+        scoped ref ByteReader reader,
+        out ReadOnlySpan<byte> type,
+        out ReadOnlySpan<byte> data
+    )
+    {
+        type = reader.ReadLengthPrefixedBytes();
+        data = reader.ReadLengthPrefixedBytes();
+        if (!TopicRules.IsValidContentType(type) || data.Length > TopicRules.MaxMessageBytes)
+        {
+            reader.MarkFailed();
+        }
+    }
+
+    public readonly Command ToCommand(CommandKind kind)
+    {
+        var name = Encoding.ASCII.GetString(Name);
+        return kind switch
+        {
+            CommandKind.Publish => new PublishCommand(
+                name,
+                DecodeMessages(),
+                OptionFlag,
+                IdempotencyKey.IsEmpty ? null : Encoding.ASCII.GetString(IdempotencyKey)
+            ),
+            CommandKind.SetTopic => new SetTopicCommand(name, Retention, OptionFlag),
+            CommandKind.RemoveTopic => new RemoveTopicCommand(name),
+            CommandKind.SetConsumerOffset => new SetConsumerOffsetCommand(
+                name,
+                Encoding.ASCII.GetString(ConsumerName),
+                Offset,
+                OptionFlag,
+                TopicId
+            ),
+            CommandKind.SkipMessage => new SkipMessageCommand(name, Offset, TopicId),
+            CommandKind.CheckpointPart => new CheckpointPartCommand(name, UploadId, Count, Payload.ToArray()),
+            _ => new SealCheckpointCommand(name, UploadId, Count, Offset, TopicId),
+        };
+    }
+
+    private readonly MessageContent[] DecodeMessages()
+    {
+        var messages = new MessageContent[Count];
+        var reader = new ByteReader(Payload);
+        foreach (ref var message in messages.AsSpan())
+        {
+            ReadMessage(ref reader, out var type, out var data);
+            message = new MessageContent(data.ToArray(), Encoding.ASCII.GetString(type));
+        }
+
+        return messages;
+    }
+
+    private bool ReadPublish(scoped ref ByteReader reader)
+    {
+        OptionFlag = reader.ReadBool();
+        IdempotencyKey = reader.ReadLengthPrefixedBytes();
+        Count = reader.ReadBoundedInt32(TopicRules.MaxBatchSize);
+        Payload = reader.ReadBytes(reader.Remaining);
+        var messages = new ByteReader(Payload);
+        for (var remaining = Count; remaining > 0; remaining--)
+        {
+            ReadMessage(ref messages, out _, out _);
+        }
+
+        return Count > 0
+            && messages.IsFullyConsumed
+            && (IdempotencyKey.IsEmpty || IdempotencyKeyRules.IsValid(IdempotencyKey));
+    }
+
+    private bool ReadRetention(scoped ref ByteReader reader)
+    {
+        OptionFlag = reader.ReadBool();
+        Retention = new TopicRetention(
+            (long)reader.ReadVarUInt64(),
+            (long)reader.ReadVarUInt64(),
+            (long)reader.ReadVarUInt64(),
+            reader.ReadBool()
+        );
+        return Retention.Validate() is null;
+    }
+
+    private bool ReadConsumerOffset(scoped ref ByteReader reader)
+    {
+        ConsumerName = reader.ReadLengthPrefixedBytes();
+        Offset = (long)reader.ReadVarUInt64();
+        OptionFlag = reader.ReadBool();
+        TopicId = reader.ReadVarUInt64();
+        return SequenceName.IsValid(ConsumerName) && Offset >= 0;
+    }
+
+    private bool ReadOffset(scoped ref ByteReader reader)
+    {
+        Offset = (long)reader.ReadVarUInt64();
+        TopicId = reader.ReadVarUInt64();
+        return Offset > 0;
+    }
+
+    private bool ReadCheckpointPart(scoped ref ByteReader reader)
+    {
+        UploadId = reader.ReadUInt64();
+        Count = reader.ReadBoundedInt32(int.MaxValue);
+        Payload = reader.ReadLengthPrefixedBytes();
+        return Payload.Length <= TopicRules.MaxCheckpointPartBytes;
+    }
+
+    private bool ReadCheckpointSeal(scoped ref ByteReader reader)
+    {
+        UploadId = reader.ReadUInt64();
+        Count = reader.ReadBoundedInt32(int.MaxValue);
+        return ReadOffset(ref reader);
+    }
+}

@@ -1,0 +1,36 @@
+using Ordo.Primitives;
+
+namespace Ordo.StateMachine;
+
+/// <summary>
+/// The place of a command in its client's session. Answers below the lowest awaited number are dropped (PROMISES 13).
+/// </summary>
+public readonly record struct SessionRequestId(ulong SessionId, ulong RequestNumber, ulong LowestPendingNumber)
+{
+    /// <summary>
+    /// How many numbers, from the lowest awaited one on, a session may use: all that one client makes members remember.
+    /// </summary>
+    public const int WindowSize = 1024;
+
+    /// <summary>
+    /// Whether the client runs further ahead of itself than <see cref="WindowSize"/>; such a request is refused.
+    /// </summary>
+    public bool IsOutsideWindow => RequestNumber - LowestPendingNumber >= WindowSize;
+
+    /// <summary>One line that says what is wrong, or null.</summary>
+    public string? Validate() =>
+        SessionId > 0 && LowestPendingNumber > 0 && RequestNumber >= LowestPendingNumber
+            ? null
+            : "The session id and the lowest awaited number must be at least 1, and the request number not below the lowest awaited one.";
+
+    internal void WriteTo(ByteWriter writer)
+    {
+        writer.WriteVarUInt64(SessionId);
+        writer.WriteVarUInt64(RequestNumber);
+        writer.WriteVarUInt64(LowestPendingNumber);
+    }
+
+    /// <summary>Reads what <see cref="WriteTo"/> wrote; the caller checks it.</summary>
+    internal static SessionRequestId Read(ref ByteReader reader) =>
+        new(reader.ReadVarUInt64(), reader.ReadVarUInt64(), reader.ReadVarUInt64());
+}

@@ -1,0 +1,91 @@
+namespace Ordo.Storage;
+
+/// <summary>Creates files and directories for a cluster's data that other users of the machine cannot access.</summary>
+/// <remarks>On Windows they inherit the access control list of their parent directory.</remarks>
+public static class OwnerOnlyFiles
+{
+    private const UnixFileMode ReadWrite = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+    private const UnixFileMode OwnerBits = ReadWrite | UnixFileMode.UserExecute;
+
+    /// <summary>The files of a data directory that docs/FORMATS.md describes.</summary>
+    private static readonly string[] DataFilePatterns =
+    [
+        "member",
+        StorageLock.FileName,
+        "wal-*",
+        "spare-*",
+        "snapshot-*",
+    ];
+
+    /// <summary>Creates a file with mode 600 and opens it for reading and writing.</summary>
+    /// <param name="path">The path of the file.</param>
+    /// <param name="overwrite">Whether an existing file is truncated. It gets mode 600 too.</param>
+    /// <exception cref="IOException">The file exists or cannot be created.</exception>
+    /// <exception cref="UnauthorizedAccessException">Access is denied, or another user owns the file.</exception>
+    public static FileStream CreateFile(string path, bool overwrite = false)
+    {
+        var options = new FileStreamOptions
+        {
+            Mode = overwrite ? FileMode.Create : FileMode.CreateNew,
+            Access = FileAccess.ReadWrite,
+        };
+        if (OperatingSystem.IsWindows())
+        {
+            return new FileStream(path, options);
+        }
+
+        // Setting the mode only afterward would let another user open the file first.
+        options.UnixCreateMode = ReadWrite;
+        var existed = overwrite && File.Exists(path);
+        var file = new FileStream(path, options);
+        try
+        {
+            if (existed)
+            {
+                File.SetUnixFileMode(file.SafeFileHandle, ReadWrite);
+            }
+
+            return file;
+        }
+        catch
+        {
+            file.Dispose();
+            throw;
+        }
+    }
+
+    /// <summary>
+    /// Creates a directory with mode 700. Missing parents get the default mode, and an existing directory is unchanged.
+    /// </summary>
+    public static DirectoryInfo CreateDirectory(string path) =>
+        OperatingSystem.IsWindows() ? Directory.CreateDirectory(path) : Directory.CreateDirectory(path, OwnerBits);
+
+    /// <summary>
+    /// Removes the permissions of other users from the files of a data directory, which a copy or a volume mount may
+    /// have added. The directory itself and files that are not a member's stay as the operator set them up.
+    /// </summary>
+    public static void RestrictDataFiles(string directory)
+    {
+        if (OperatingSystem.IsWindows())
+        {
+            return;
+        }
+
+        var options = new EnumerationOptions { IgnoreInaccessible = true };
+        foreach (var file in DataFilePatterns.SelectMany(pattern => Directory.GetFiles(directory, pattern, options)))
+        {
+            try
+            {
+                var mode = File.GetUnixFileMode(file);
+                if ((mode & ~OwnerBits) != UnixFileMode.None)
+                {
+                    File.SetUnixFileMode(file, mode & OwnerBits);
+                }
+            }
+            catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+            {
+                // Another user owns the file, or the file system has no modes. The member can run in both cases.
+            }
+        }
+    }
+}

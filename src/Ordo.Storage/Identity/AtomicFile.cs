@@ -1,0 +1,83 @@
+using System.Buffers.Binary;
+using Ordo.Primitives;
+
+namespace Ordo.Storage;
+
+/// <summary>
+/// A little file that is replaced as a whole: a crash leaves the old content or the new one, never a mixture.
+/// </summary>
+public static class AtomicFile
+{
+    /// <summary>The most that such a file may hold: a few pages, read into memory without a thought.</summary>
+    public const int MaxBytes = 64 * 1024;
+
+    private const int HeaderSize = FilePrefix.Size + 8;
+
+    /// <summary>Replaces the content durably. When there is no room, the old content is untouched.</summary>
+    public static void Save(IDisk disk, string name, ReadOnlySpan<byte> content)
+    {
+        ArgumentNullException.ThrowIfNull(disk);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(content.Length, MaxBytes);
+        var bytes = new byte[HeaderSize + content.Length];
+        FilePrefix.AtomicFile.Write(bytes);
+        BinaryPrimitives.WriteInt32LittleEndian(bytes.AsSpan(FilePrefix.Size), content.Length);
+        content.CopyTo(bytes.AsSpan(HeaderSize));
+        BinaryPrimitives.WriteUInt32LittleEndian(bytes.AsSpan(FilePrefix.Size + 4), ComputeChecksum(bytes));
+
+        var temporary = TemporaryFile.GetName(name);
+        disk.Delete(temporary);
+        using (var file = disk.Create(temporary))
+        {
+            file.Write(0, bytes);
+            file.Flush();
+        }
+
+        disk.Rename(temporary, name);
+        disk.FlushDirectory();
+    }
+
+    /// <summary>Reads the content; null when there is no such file.</summary>
+    public static byte[]? TryLoad(IDisk disk, string name)
+    {
+        ArgumentNullException.ThrowIfNull(disk);
+        if (!disk.ListFiles().Contains(name))
+        {
+            return null;
+        }
+
+        using var file = disk.Open(name, FileAccess.Read);
+        var bytes = new byte[Math.Min(file.Length, HeaderSize + MaxBytes)];
+        var read = file.Read(0, bytes);
+        if (!FilePrefix.AtomicFile.IsValid(bytes.AsSpan(0, read), name))
+        {
+            throw new CorruptAtomicFileException(name, 0, "it does not start as such a file does");
+        }
+
+        if (
+            read < HeaderSize
+            || read != file.Length
+            || BinaryPrimitives.ReadInt32LittleEndian(bytes.AsSpan(FilePrefix.Size)) != read - HeaderSize
+            || BinaryPrimitives.ReadUInt32LittleEndian(bytes.AsSpan(FilePrefix.Size + 4)) != ComputeChecksum(bytes)
+        )
+        {
+            throw new CorruptAtomicFileException(name, FilePrefix.Size, "length or checksum do not fit the content");
+        }
+
+        return bytes[HeaderSize..];
+    }
+
+    private static uint ComputeChecksum(ReadOnlySpan<byte> file) =>
+        Crc32C.Compute(file[HeaderSize..], Crc32C.Compute(file.Slice(FilePrefix.Size, 4)));
+}
+
+/// <summary>
+/// The names of files that are still being written. One that is found at start was never finished and is removed.
+/// </summary>
+internal static class TemporaryFile
+{
+    private const string Suffix = ".tmp";
+
+    public static string GetName(string name) => name + Suffix;
+
+    public static bool IsTemporary(string name) => name.EndsWith(Suffix, StringComparison.Ordinal);
+}

@@ -1,0 +1,203 @@
+namespace Ordo.Storage;
+
+/// <summary>
+/// Reads a log from its oldest segment to its end, and decides what is a torn tail and what is damage.
+/// </summary>
+/// <remarks>At most one record is unflushed at any time, so whatever is not whole and has something valid behind it, or
+/// lies below the first record of a later segment, was flushed once and is damaged.</remarks>
+internal sealed class LogScanner
+{
+    private readonly IDisk _disk;
+    private readonly List<Segment> _segments = [];
+    private byte[] _segmentBuffer = [];
+
+    /// <summary>Reads and checks the headers of all segments.</summary>
+    /// <param name="expected">To whom the log must belong; null for whoever owns the first segment.</param>
+    public LogScanner(IDisk disk, StorageIdentity? expected)
+    {
+        _disk = disk;
+        HeaderError = ReadHeaders(expected);
+    }
+
+    /// <summary>Why the segments after <see cref="Segments"/> cannot be read; null when all can.</summary>
+    public StorageException? HeaderError { get; }
+
+    /// <summary>The segments with sound headers, oldest first, without a gap.</summary>
+    public IReadOnlyList<Segment> Segments => _segments;
+
+    /// <summary>The bytes of the segment that was read last.</summary>
+    public ReadOnlySpan<byte> LastSegmentBytes => _segmentBuffer.AsSpan(0, (int)_segments[^1].Header.SegmentBytes);
+
+    /// <summary>Walks through all segments with sound headers, up to a <see cref="CorruptLogException"/>.</summary>
+    public IEnumerable<LogScanItem> Scan()
+    {
+        var number = _segments.Count > 0 ? _segments[0].Header.FirstRecordNumber : 1;
+        for (var i = 0; i < _segments.Count; i++)
+        {
+            var (file, header) = _segments[i];
+            yield return new SegmentItem(
+                file,
+                header.Identity,
+                header.Generation,
+                header.FirstRecordNumber,
+                header.SegmentBytes
+            );
+            LoadSegment(_segments[i]);
+            var offset = SegmentHeader.Size;
+            while (TryReadRecord(header, offset, number, out var record))
+            {
+                var payload = _segmentBuffer.AsMemory(offset + RecordHeader.Size, record.PayloadBytes);
+                yield return new RecordItem(
+                    file,
+                    offset,
+                    header.Generation,
+                    number,
+                    record.LastFlushedRecordNumber,
+                    payload
+                );
+                offset += record.RecordBytes;
+                number++;
+            }
+
+            if (i + 1 < _segments.Count)
+            {
+                VerifySegmentContinuity(_segments[i], offset, number, _segments[i + 1]);
+            }
+            else if (HeaderError is null)
+            {
+                yield return VerifyTail(_segments[i], offset, number);
+            }
+        }
+    }
+
+    private static void VerifySegmentContinuity(Segment segment, int offset, ulong number, Segment next)
+    {
+        if (number < next.Header.FirstRecordNumber)
+        {
+            throw new CorruptLogException(
+                segment.FileName,
+                offset,
+                $"record {number} is missing, and '{next.FileName}' goes on with record {next.Header.FirstRecordNumber}"
+            );
+        }
+
+        if (number > next.Header.FirstRecordNumber)
+        {
+            throw new CorruptLogException(
+                next.FileName,
+                SegmentHeader.FirstRecordOffset,
+                $"it starts with record {next.Header.FirstRecordNumber}, record {number} should come next"
+            );
+        }
+    }
+
+    private LogEndItem VerifyTail(Segment segment, int offset, ulong number)
+    {
+        var bytes = LastSegmentBytes;
+        var seed = segment.Header.ChecksumSeed;
+        var hasPartialRecord = RecordHeader.TryRead(bytes, offset, seed, out var torn) && torn.RecordNumber == number;
+        var tornBytes = bytes[offset..].LastIndexOfAnyExcept((byte)0) + 1;
+        for (
+            var probeOffset = hasPartialRecord ? offset + RecordHeader.Alignment : offset;
+            probeOffset < offset + tornBytes;
+            probeOffset += RecordHeader.Alignment
+        )
+        {
+            if (RecordHeader.TryRead(bytes, probeOffset, seed, out var laterRecord))
+            {
+                throw new CorruptLogException(
+                    segment.FileName,
+                    offset,
+                    $"record {number} is not whole, yet record {laterRecord.RecordNumber} follows at offset {probeOffset}"
+                );
+            }
+        }
+
+        return new LogEndItem(segment.FileName, offset, number, tornBytes, hasPartialRecord);
+    }
+
+    private bool TryReadRecord(SegmentHeader segment, int offset, ulong number, out RecordHeader record)
+    {
+        var bytes = _segmentBuffer.AsSpan(0, (int)segment.SegmentBytes);
+        return RecordHeader.TryRead(bytes, offset, segment.ChecksumSeed, out record)
+            && record.RecordNumber == number
+            && record.IsPayloadValid(bytes, offset);
+    }
+
+    private void LoadSegment(Segment segment)
+    {
+        var length = (int)segment.Header.SegmentBytes;
+        if (_segmentBuffer.Length < length)
+        {
+            _segmentBuffer = new byte[length];
+        }
+
+        using var file = _disk.Open(segment.FileName, FileAccess.Read);
+        var read = file.Read(0, _segmentBuffer.AsSpan(0, length));
+        if (read != length || file.Length != length)
+        {
+            throw new CorruptLogException(
+                segment.FileName,
+                read,
+                $"the file has {file.Length} bytes instead of {length}"
+            );
+        }
+    }
+
+    private StorageException? ReadHeaders(StorageIdentity? expected)
+    {
+        foreach (var file in _disk.ListFiles())
+        {
+            if (
+                SegmentFileName.TryParseSegment(file, out var generation)
+                && ReadHeader(file, generation, ref expected) is { } error
+            )
+            {
+                return error;
+            }
+        }
+
+        return null;
+    }
+
+    private StorageException? ReadHeader(string file, ulong generation, ref StorageIdentity? expected)
+    {
+        var bytes = new byte[SegmentHeader.Size];
+        using (var handle = _disk.Open(file, FileAccess.Read))
+        {
+            bytes = bytes[..handle.Read(0, bytes)];
+        }
+
+        SegmentHeader header;
+        try
+        {
+            if (!SegmentHeader.TryRead(bytes, file, out header) || header.Generation != generation)
+            {
+                return new CorruptLogException(file, 0, "its header is not that of this segment");
+            }
+        }
+        catch (StorageException exception) when (exception is FormatTooNewException or FormatTooOldException)
+        {
+            return exception;
+        }
+
+        if (header.Identity != (expected ??= header.Identity))
+        {
+            return new IdentityMismatchException(file, header.Identity, expected.Value);
+        }
+
+        if (_segments.Count > 0 && generation != _segments[^1].Header.Generation + 1)
+        {
+            return new CorruptLogException(
+                file,
+                0,
+                $"the segment before it, '{SegmentFileName.ForSegment(generation - 1)}', is missing"
+            );
+        }
+
+        _segments.Add(new Segment(file, header));
+        return null;
+    }
+
+    internal readonly record struct Segment(string FileName, SegmentHeader Header);
+}

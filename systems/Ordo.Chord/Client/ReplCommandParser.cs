@@ -1,0 +1,70 @@
+namespace Ordo.Chord.Client;
+
+/// <summary>Reads lines of the interactive client.</summary>
+/// <remarks>
+/// A key may be any text: all that stands behind <c>find</c> and <c>remove</c>, or for <c>save</c> what stands in the
+/// first pair of quotes, straight or typographic. The text is the rest of the line behind one blank. Both are taken to
+/// the letter.
+/// </remarks>
+internal static class ReplCommandParser
+{
+    private const string GeneralUsage =
+        "There is: connect <ip>:<port>, get_info, save \"<key>\" <text>, find <key>, remove <key>, quit";
+    private const string SaveUsage = "The key stands in quotes: save \"<key>\" <text>";
+    private const string ConnectUsage = "The address is missing: connect <ip>:<port>";
+
+    /// <summary>Marks that begin a key: straight, opening, closing and low.</summary>
+    private const string OpeningQuotes = "\"\u201C\u201D\u201E";
+
+    /// <summary>Reads a line; every line means something.</summary>
+    public static ReplCommand Parse(string line)
+    {
+        var trimmed = line.TrimStart();
+        var spaceIndex = trimmed.IndexOf(' ', StringComparison.Ordinal);
+        var (commandName, rest) =
+            spaceIndex < 0 ? (trimmed.TrimEnd(), "") : (trimmed[..spaceIndex], trimmed[(spaceIndex + 1)..]);
+        return commandName switch
+        {
+            "" => new ReplCommand.Empty(),
+            "connect" => rest.Trim() is { Length: > 0 } address
+                ? new ReplCommand.Connect(address)
+                : new ReplCommand.Invalid(ConnectUsage),
+            "get_info" => new ReplCommand.GetInfo(),
+            "save" => ParseSave(rest.TrimStart()),
+            "find" => new ReplCommand.Find(rest),
+            "remove" => new ReplCommand.Remove(rest),
+            "quit" => new ReplCommand.Quit(),
+            _ => new ReplCommand.Invalid(GeneralUsage),
+        };
+    }
+
+    private static ReplCommand ParseSave(string rest)
+    {
+        if (rest.Length == 0 || !OpeningQuotes.Contains(rest[0], StringComparison.Ordinal))
+        {
+            return new ReplCommand.Invalid(SaveUsage);
+        }
+
+        var end = FindClosingQuote(rest);
+        if (end < 0)
+        {
+            return new ReplCommand.Invalid(SaveUsage);
+        }
+
+        var text = rest[(end + 1)..];
+        return new ReplCommand.Save(rest[1..end], text.StartsWith(' ') ? text[1..] : text);
+    }
+
+    /// <summary>
+    /// Where the key ends: at a mark like the first, so that it may hold the other kind; else at one of that kind.
+    /// </summary>
+    private static int FindClosingQuote(string rest)
+    {
+        var (straight, typographic) = (rest.IndexOf('"', 1), rest.AsSpan(1).IndexOfAny('\u201D', '\u201C') + 1);
+        return rest[0] == '"'
+            ? (straight > 0 ? straight : ToIndexOrNotFound(typographic))
+            : (typographic > 0 ? typographic : straight);
+    }
+
+    private static int ToIndexOrNotFound(int position) => position > 0 ? position : -1;
+}

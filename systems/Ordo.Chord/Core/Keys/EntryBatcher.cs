@@ -1,0 +1,51 @@
+namespace Ordo.Chord.Core.Keys;
+
+/// <summary>Cuts entries into messages.</summary>
+internal static class EntryBatcher
+{
+    /// <summary>The entries in lists that a message takes each.</summary>
+    public static IEnumerable<List<StoreEntry>> Split(IEnumerable<StoreEntry> entries)
+    {
+        var batch = new List<StoreEntry>();
+        var bytes = 0;
+        foreach (var entry in entries)
+        {
+            if (
+                batch.Count > 0
+                && (batch.Count == RangeSync.MaxEntriesPerMessage || bytes + entry.Size > RangeSync.MaxBytesPerMessage)
+            )
+            {
+                yield return batch;
+                batch = [];
+                bytes = 0;
+            }
+
+            batch.Add(entry);
+            bytes += entry.Size;
+        }
+
+        if (batch.Count > 0)
+        {
+            yield return batch;
+        }
+    }
+
+    /// <summary>The first message's worth.</summary>
+    public static List<StoreEntry> GetFirstBatch(IEnumerable<StoreEntry> entries, out bool hasMore)
+    {
+        hasMore = false;
+        List<StoreEntry> first = [];
+        foreach (var batch in Split(entries))
+        {
+            if (first.Count > 0)
+            {
+                hasMore = true;
+                break;
+            }
+
+            first = batch;
+        }
+
+        return first;
+    }
+}

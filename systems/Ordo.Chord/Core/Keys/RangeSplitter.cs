@@ -1,0 +1,54 @@
+namespace Ordo.Chord.Core.Keys;
+
+/// <summary>
+/// Cuts a way round the ring into equal parts, to find where two nodes' entries differ without telling all of them.
+/// </summary>
+internal static class RangeSplitter
+{
+    /// <summary>How many parts a way is cut into: a power of two.</summary>
+    public const int SubrangeCount = 16;
+
+    private const int SubrangeCountLog2 = 4;
+
+    /// <summary>The ends of each part.</summary>
+    public static List<(RingId From, RingId To)> Split(RingId from, RingId to)
+    {
+        var length = to - from;
+        var step =
+            length == RingId.Zero ? RingId.PowerOfTwo(RingId.Bits - SubrangeCountLog2) : length >> SubrangeCountLog2;
+        if (step == RingId.Zero)
+        {
+            return [(from, to)];
+        }
+
+        var subranges = new List<(RingId, RingId)>(SubrangeCount);
+        var start = from;
+        for (var i = 0; i < SubrangeCount; i++)
+        {
+            var end = i == SubrangeCount - 1 ? to : start + step;
+            subranges.Add((start, end));
+            start = end;
+        }
+
+        return subranges;
+    }
+
+    /// <summary>Computes the digest of each part in one pass over the range.</summary>
+    public static RangeDigest[] ComputeDigests(KeyStore store, RingId from, RingId to)
+    {
+        var subranges = Split(from, to);
+        var digests = new RangeDigest[subranges.Count];
+        var index = 0;
+        foreach (var entry in store.GetRange(from, to))
+        {
+            while (!entry.Name.KeyId.IsInRange(subranges[index].From, subranges[index].To))
+            {
+                index++;
+            }
+
+            digests[index] = new RangeDigest(digests[index].Count + 1, digests[index].HashSum + entry.GetHash());
+        }
+
+        return digests;
+    }
+}

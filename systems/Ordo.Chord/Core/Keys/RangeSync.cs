@@ -1,0 +1,225 @@
+using Ordo.Chord.Core.Messages;
+
+namespace Ordo.Chord.Core.Keys;
+
+/// <summary>The direction in which a <see cref="RangeSync"/> copies entries.</summary>
+internal enum RangeSyncMode
+{
+    /// <summary>An owner fetches newer entries from a node that may have owned its range.</summary>
+    Fetch,
+
+    /// <summary>An owner and a replica exchange newer entries. The replica keeps the range from then on.</summary>
+    Replicate,
+
+    /// <summary>A leaving node sends its successor the entries that the successor lacks.</summary>
+    Handover,
+}
+
+/// <summary>How a <see cref="RangeSync"/> ended.</summary>
+/// <param name="IsComplete">Whether the other node responded to every request.</param>
+/// <param name="IsPeerFull">Whether the other node rejected entries for lack of space.</param>
+/// <param name="HasFetchedEntries">Whether the other node supplied entries that this node lacked.</param>
+internal readonly record struct RangeSyncResult(bool IsComplete, bool IsPeerFull, bool HasFetchedEntries);
+
+/// <summary>Compares what two nodes store in a range, and copies the newer entries (anti-entropy).</summary>
+/// <remarks>
+/// The nodes compare digests of parts of the range, subdivide the parts that differ, and finally compare versions.
+/// Only one request is outstanding at a time, so a node that receives a million entries stays responsive.
+/// </remarks>
+internal sealed class RangeSync(
+    NodeContext context,
+    RequestTracker requests,
+    KeyStore store,
+    NodeRef peer,
+    RangeSyncMode mode,
+    Action<RangeSyncResult> callback
+)
+{
+    /// <summary>How many entries go into one message.</summary>
+    public const int MaxEntriesPerMessage = 512;
+
+    /// <summary>How many bytes of entries go into one message, unless a single one is larger.</summary>
+    public const int MaxBytesPerMessage = 512 * 1024;
+
+    private readonly Queue<(RingId From, RingId To, bool AssignsReplica)> _pendingRanges = new();
+    private readonly List<EntryName> _namesToFetch = [];
+    private readonly List<StoreEntry> _entriesToPush = [];
+    private bool _isComplete = true;
+    private bool _isPeerFull;
+    private bool _hasFetchedEntries;
+    private RingId? _replicaRangeStart;
+
+    public void Start(RingId from, RingId to)
+    {
+        var assignsReplica = mode == RangeSyncMode.Replicate;
+        _replicaRangeStart = assignsReplica ? from : null;
+        _pendingRanges.Enqueue((from, to, assignsReplica));
+        SendNextRequest();
+    }
+
+    /// <summary>
+    /// Sends the next request. Known differences are resolved first, which keeps the pending lists short.
+    /// </summary>
+    private void SendNextRequest()
+    {
+        if (!_isComplete)
+        {
+            callback(new RangeSyncResult(IsComplete: false, _isPeerFull, _hasFetchedEntries));
+        }
+        else if (_namesToFetch.Count > 0)
+        {
+            FetchEntries();
+        }
+        else if (_entriesToPush.Count > 0)
+        {
+            PushEntries();
+        }
+        else if (_pendingRanges.TryDequeue(out var next))
+        {
+            CompareRange(next.From, next.To, next.AssignsReplica);
+        }
+        else
+        {
+            callback(new RangeSyncResult(IsComplete: true, _isPeerFull, _hasFetchedEntries));
+        }
+    }
+
+    private void CompareRange(RingId from, RingId to, bool assignsReplica)
+    {
+        var digests = RangeSplitter.ComputeDigests(store, from, to);
+        requests.Send(
+            peer,
+            requestId => new CompareRequest(requestId, from, to, digests, assignsReplica),
+            response =>
+            {
+                _isComplete = response is CompareResponse;
+                if (response is CompareResponse compared)
+                {
+                    var subranges = RangeSplitter.Split(from, to);
+                    foreach (var difference in compared.Differences)
+                    {
+                        var isValid = difference.SubrangeIndex >= 0 && difference.SubrangeIndex < subranges.Count;
+                        if (isValid && (mode != RangeSyncMode.Handover || digests[difference.SubrangeIndex].Count > 0))
+                        {
+                            var (start, end) = subranges[difference.SubrangeIndex];
+                            Reconcile(start, end, difference, isIndivisible: subranges.Count == 1);
+                        }
+                    }
+                }
+
+                SendNextRequest();
+            }
+        );
+    }
+
+    private void Reconcile(RingId from, RingId to, SubrangeDifference difference, bool isIndivisible)
+    {
+        if (difference.Summaries is null)
+        {
+            _isComplete &= !isIndivisible; // A range that cannot be subdivided makes this response invalid.
+            _pendingRanges.Enqueue((from, to, false));
+            return;
+        }
+
+        var peerVersions = new Dictionary<EntryName, EntryVersion>();
+        foreach (var summary in difference.Summaries)
+        {
+            peerVersions[summary.Name] = summary.Version;
+            var isNewer = store.Find(summary.Name) is not { } local || local.Version < summary.Version;
+            if (isNewer && mode != RangeSyncMode.Handover)
+            {
+                _namesToFetch.Add(summary.Name);
+            }
+        }
+
+        if (mode != RangeSyncMode.Fetch && !_isPeerFull)
+        {
+            foreach (var local in store.GetRange(from, to))
+            {
+                if (!peerVersions.TryGetValue(local.Name, out var version) || version < local.Version)
+                {
+                    _entriesToPush.Add(local);
+                }
+            }
+        }
+    }
+
+    private void FetchEntries()
+    {
+        var names = _namesToFetch.GetRange(0, GetFetchBatchSize());
+        requests.Send(
+            peer,
+            requestId => new FetchRequest(requestId, names),
+            response =>
+            {
+                _isComplete = response is FetchResponse;
+                if (response is FetchResponse fetched)
+                {
+                    Merge(fetched.Entries);
+                    var processedCount =
+                        fetched.HasMore && fetched.Entries.Count > 0
+                            ? names.IndexOf(fetched.Entries[^1].Name) + 1
+                            : names.Count;
+                    _namesToFetch.RemoveRange(0, processedCount > 0 ? processedCount : names.Count);
+                }
+
+                SendNextRequest();
+            }
+        );
+    }
+
+    /// <summary>How many of the wanted names go into one message.</summary>
+    private int GetFetchBatchSize()
+    {
+        var chars = 0;
+        var count = 0;
+        while (
+            count < _namesToFetch.Count && count < MaxEntriesPerMessage && (count == 0 || chars < MaxBytesPerMessage)
+        )
+        {
+            chars += _namesToFetch[count].Key?.Length ?? 0;
+            count++;
+        }
+
+        return count;
+    }
+
+    private void PushEntries()
+    {
+        var batch = store.WithTombstoneAge(EntryBatcher.GetFirstBatch(_entriesToPush, out _), context.Now);
+        _entriesToPush.RemoveRange(0, batch.Count);
+        requests.Send(
+            peer,
+            requestId => new StoreRequest(
+                requestId,
+                batch,
+                _replicaRangeStart,
+                IsHandover: mode == RangeSyncMode.Handover
+            ),
+            response =>
+            {
+                _isComplete = response is StoreResponse;
+                if (response is StoreResponse storeResponse)
+                {
+                    Merge(storeResponse.NewerEntries);
+                    if (storeResponse.IsFull)
+                    {
+                        _isPeerFull = true;
+                        _entriesToPush.Clear();
+                    }
+                }
+
+                SendNextRequest();
+            }
+        );
+    }
+
+    private void Merge(IReadOnlyList<StoreEntry> entries)
+    {
+        _hasFetchedEntries |= entries.Count > 0;
+        foreach (var entry in entries)
+        {
+            store.Merge(entry, context.Now);
+        }
+    }
+}

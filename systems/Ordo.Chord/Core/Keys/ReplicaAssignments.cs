@@ -1,0 +1,44 @@
+using Ordo.Primitives;
+
+namespace Ordo.Chord.Core.Keys;
+
+/// <summary>
+/// The ranges of other nodes that this one holds copies of, each as long as its owner keeps saying so.
+/// </summary>
+internal sealed class ReplicaAssignments(NodeContext context)
+{
+    private readonly Dictionary<NodeRef, (RingId From, Instant ExpiresAt)> _assignments = [];
+
+    /// <summary>
+    /// How long a charge holds when it is not renewed: some rounds of comparing, of which one may be lost.
+    /// </summary>
+    public System.TimeSpan TimeToLive { get; } =
+        (context.Options.SyncInterval * 3) + (context.Options.ResponseTimeout * context.Options.MaxAttempts);
+
+    public void Assign(NodeRef owner, RingId from) => _assignments[owner] = (from, context.Now + TimeToLive);
+
+    public void RemoveExpired()
+    {
+        foreach (var (owner, assignment) in _assignments)
+        {
+            if (assignment.ExpiresAt < context.Now)
+            {
+                _assignments.Remove(owner);
+            }
+        }
+    }
+
+    /// <summary>Whether some owner wants a copy of this place held here.</summary>
+    public bool Covers(RingId id)
+    {
+        foreach (var (owner, assignment) in _assignments)
+        {
+            if (id.IsInRange(assignment.From, owner.Id))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+}

@@ -1,0 +1,493 @@
+using Ordo.Chord.Core.Maintenance;
+using Ordo.Chord.Core.Messages;
+using Ordo.Chord.Core.Routing;
+using Ordo.Primitives;
+
+namespace Ordo.Chord.Core.Keys;
+
+/// <summary>Keeps each key on its owner and on the owner's replicas, which are called holders here.</summary>
+/// <remarks>
+/// <para>
+/// An owner compares its range with its holders periodically, and at once when the ring changes. Every entry has a
+/// version, so a node that returns with old entries cannot undo newer writes.
+/// </para>
+/// <para>
+/// A stray is an entry that a node neither owns nor was asked to hold. The node offers it to the owner, and deletes it
+/// only after the owner has confirmed that all holders have it. Deleting it earlier would reduce the number of copies.
+/// </para>
+/// </remarks>
+internal sealed class Replicator(
+    NodeContext context,
+    RequestTracker requests,
+    RoutingTable table,
+    Membership membership,
+    ChordProtocol protocol,
+    KeyRange range,
+    KeyStore store
+)
+{
+    private const int MaxSummaries = 256;
+
+    /// <summary>
+    /// The total length of the keys summarized for one part. All sixteen parts together must fit into one message.
+    /// </summary>
+    private const int MaxSummaryChars = 64 * 1024;
+
+    /// <summary>
+    /// How many entries are sent to a classic node at a time. Each needs a call, and all must end within one timeout.
+    /// </summary>
+    private const int MaxClassicBatchSize = 16;
+
+    private readonly ReplicaAssignments _replicaAssignments = new(context);
+
+    /// <summary>Counts the times that entries in this node's range arrived from other nodes.</summary>
+    private int _importCount;
+
+    /// <summary>The last <see cref="CurrentVersion"/> in which all holders were known to have the whole range.</summary>
+    private (int Range, int Successors, int Imports)? _replicatedVersion;
+
+    private bool _isSyncing;
+    private bool _mustSyncAgain;
+    private bool _isMovingStrays;
+    private Instant _moveStraysAfter = Instant.DistantFuture;
+    private Instant _lastStrayFreeAt;
+
+    /// <summary>
+    /// Whether entries have arrived that the holders may lack. The caller resets it and schedules a comparison.
+    /// </summary>
+    public bool HasUnreplicatedEntries { get; set; }
+
+    /// <summary>Changes whenever the holders may lack entries of this node's range.</summary>
+    private (int Range, int Successors, int Imports) CurrentVersion =>
+        (range.Version, membership.Version, _importCount);
+
+    /// <summary>
+    /// The nodes that replicate this node's range. They are its first successors on distinct other hosts.
+    /// </summary>
+    public List<NodeRef> GetReplicas() => GetSuccessorsOnDistinctHosts(context.Options.ReplicationFactor - 1);
+
+    /// <summary>
+    /// The nodes that may have newer entries in this node's range. They are the holders and the former owners.
+    /// </summary>
+    public List<NodeRef> GetSyncPeers()
+    {
+        var peers = GetSuccessorsOnDistinctHosts(Math.Max(1, context.Options.ReplicationFactor - 1));
+        AddPreviousOwner(peers, range.PreviousOwner);
+        AddPreviousOwner(peers, table.Successor); // A leaving node may have handed this node's keys to it.
+        return peers;
+    }
+
+    /// <summary>
+    /// Adds a possible former owner. Unlike a holder, it may run on the same host as this node.
+    /// </summary>
+    private void AddPreviousOwner(List<NodeRef> peers, NodeRef? owner)
+    {
+        if (
+            owner is not null
+            && owner != context.Self
+            && !peers.Contains(owner)
+            && IsInSuccessorList(owner)
+            && !membership.ClassicAddresses.Contains(owner.Address)
+        )
+        {
+            peers.Add(owner);
+        }
+    }
+
+    /// <summary>
+    /// Compares the whole range with <see cref="GetSyncPeers"/>. Once all have responded, the range is settled, which means
+    /// that this node has the newest version of every key in it.
+    /// </summary>
+    public void SyncRange()
+    {
+        if (_isSyncing)
+        {
+            _mustSyncAgain = true;
+            return;
+        }
+
+        var peers = GetSyncPeers();
+        var replicas = GetReplicas();
+        var pending = peers.Count;
+        var allResponded = true;
+        var allStored = true;
+        var (from, version) = (range.Start, CurrentVersion);
+        if (pending == 0)
+        {
+            if (table.Successors.Count > 0)
+            {
+                range.MarkSynced(from); // The other nodes are classic nodes, which keep no replicas.
+            }
+
+            return;
+        }
+
+        _isSyncing = true;
+        foreach (var peer in peers)
+        {
+            var mode = replicas.Contains(peer) ? RangeSyncMode.Replicate : RangeSyncMode.Fetch;
+            new RangeSync(context, requests, store, peer, mode, result =>
+            {
+                allResponded &= result.IsComplete;
+                allStored &= result.IsComplete && !result.IsPeerFull;
+                _importCount += result.HasFetchedEntries ? 1 : 0;
+                if (--pending == 0)
+                {
+                    _replicatedVersion = allStored ? version : null;
+                    EndSync(allResponded && version.Range == range.Version, from);
+                }
+            }).Start(from, context.Self.Id);
+        }
+    }
+
+    /// <summary>Stores replicas from an owner, strays that this node owns, or the entries of a leaving node.</summary>
+    public void HandleStore(NodeRef from, StoreRequest request)
+    {
+        AssignReplicaRange(from, request.ReplicaRangeStart);
+        var newer = new List<StoreEntry>();
+        var newerBytes = 0;
+        var isFull = false;
+        foreach (var entry in request.Entries)
+        {
+            if (!ShouldAccept(request, entry))
+            {
+                continue;
+            }
+
+            if (!HasCapacityFor(entry))
+            {
+                isFull = true;
+                continue;
+            }
+
+            var local = store.Find(entry.Name);
+            if (local is null || local.Version < entry.Version)
+            {
+                store.Merge(entry, context.Now);
+                if (range.Owns(entry.Name.KeyId))
+                {
+                    _importCount++;
+                    HasUnreplicatedEntries = true;
+                }
+            }
+            else if (
+                local.Version > entry.Version
+                && request.ReplicaRangeStart is not null
+                && newerBytes < RangeSync.MaxBytesPerMessage
+            )
+            {
+                newerBytes += local.Size;
+                newer.Add(store.WithTombstoneAge(local, context.Now));
+            }
+        }
+
+        context.Send(
+            from,
+            new StoreResponse(request.RequestId, newer, range.Start, isFull, MustKeepCopies: !IsRangeReplicated())
+        );
+    }
+
+    private bool ShouldAccept(StoreRequest request, StoreEntry entry)
+    {
+        if (request.IsHandover)
+        {
+            return true;
+        }
+
+        // Only the owner accepts a stray, so that strays do not multiply.
+        var isOwned = range.Owns(entry.Name.KeyId);
+        if (request.ReplicaRangeStart is null)
+        {
+            return isOwned;
+        }
+
+        // A delayed write from a former owner could undo writes that this node has acknowledged since. The sender
+        // learns from the range in the response that it no longer owns the key.
+        return !(isOwned && membership.CanRead);
+    }
+
+    /// <summary>Whether other nodes may delete their strays in this node's range.</summary>
+    /// <remarks>A leaving node may have finished its transfer, so it takes no responsibility for more keys.</remarks>
+    private bool IsRangeReplicated() =>
+        membership.State == NodeState.Member && (_replicatedVersion == CurrentVersion || GetReplicas().Count == 0);
+
+    /// <summary>
+    /// Whether an entry fits. Removals always do, because a full store could otherwise never shrink.
+    /// </summary>
+    private bool HasCapacityFor(StoreEntry entry)
+    {
+        var growth = entry.IsTombstone ? 0 : entry.Size - (store.Find(entry.Name)?.Size ?? 0);
+        return growth <= 0 || store.SizeInBytes + growth <= context.Options.MaxStoreBytes;
+    }
+
+    /// <summary>Returns the requested entries, up to the size limit of a message.</summary>
+    public void HandleFetch(NodeRef to, FetchRequest fetch)
+    {
+        var found = new List<StoreEntry>();
+        var bytes = 0;
+        var processedCount = 0;
+        foreach (var name in fetch.Names)
+        {
+            processedCount++;
+            if (store.Find(name) is { } entry)
+            {
+                found.Add(store.WithTombstoneAge(entry, context.Now));
+                bytes += entry.Size;
+            }
+
+            if (bytes > RangeSync.MaxBytesPerMessage)
+            {
+                break;
+            }
+        }
+
+        context.Send(to, new FetchResponse(fetch.RequestId, found, HasMore: processedCount < fetch.Names.Count));
+    }
+
+    /// <summary>Returns the next page of a range to a joining node.</summary>
+    public void HandleFetchRange(NodeRef to, FetchRangeRequest fetch)
+    {
+        var entries = fetch.After is { } after
+            ? store.GetRangeAfter(after, fetch.To)
+            : store.GetRange(fetch.From, fetch.To);
+        var page = EntryBatcher.GetFirstBatch(entries, out var hasMore);
+        context.Send(to, new FetchResponse(fetch.RequestId, store.WithTombstoneAge(page, context.Now), hasMore));
+    }
+
+    /// <summary>Reports the parts of a range in which the sender's digests differ from the local ones.</summary>
+    public void HandleCompare(NodeRef from, CompareRequest compare)
+    {
+        AssignReplicaRange(from, compare.AssignsReplica ? compare.From : null);
+        var subranges = RangeSplitter.Split(compare.From, compare.To);
+        var digests = RangeSplitter.ComputeDigests(store, compare.From, compare.To);
+        var differences = new List<SubrangeDifference>();
+        for (var i = 0; i < subranges.Count && i < compare.Digests.Count; i++)
+        {
+            var (start, end) = subranges[i];
+            var local = digests[i];
+            if (local != compare.Digests[i])
+            {
+                differences.Add(
+                    new SubrangeDifference(
+                        i,
+                        subranges.Count > 1 && IsTooLargeToSummarize(local, start, end)
+                            ? null
+                            : GetSummaries(start, end)
+                    )
+                );
+            }
+        }
+
+        context.Send(from, new CompareResponse(compare.RequestId, differences));
+    }
+
+    /// <summary>Offers strays to their owners, one message at a time.</summary>
+    public void MoveStrays()
+    {
+        _replicaAssignments.RemoveExpired();
+        store.PurgeTombstones(context.Now);
+        if (_isMovingStrays)
+        {
+            return;
+        }
+
+        if (!membership.IsOnRing || table.Successors.Count == 0 || _moveStraysAfter == Instant.DistantFuture)
+        {
+            // The owners have not yet had time to tell this node which ranges it holds.
+            (_lastStrayFreeAt, _moveStraysAfter) = (context.Now, context.Now + _replicaAssignments.TimeToLive);
+            return;
+        }
+
+        var stray = FindFirstStray();
+        if (stray is null)
+        {
+            _lastStrayFreeAt = context.Now;
+        }
+        else if (_lastStrayFreeAt + context.Options.MaxStaleness < context.Now)
+        {
+            DeleteAllStrays();
+        }
+        else if (context.Now >= _moveStraysAfter)
+        {
+            _isMovingStrays = true;
+            protocol.FindSuccessor(stray.Name.KeyId, result => SendStraysToOwner(result.Owner, stray));
+        }
+    }
+
+    private void SendStraysToOwner(NodeRef? owner, StoreEntry first)
+    {
+        _isMovingStrays = false;
+        if (owner is null || owner == context.Self)
+        {
+            return;
+        }
+
+        var strays = new List<StoreEntry>();
+        foreach (var entry in store.GetRange(first.Name.KeyId - RingId.PowerOfTwo(0), owner.Id))
+        {
+            if (IsStray(entry))
+            {
+                strays.Add(entry);
+            }
+        }
+
+        // A classic node accepts only one entry per call.
+        var maxCount = membership.ClassicAddresses.Contains(owner.Address) ? MaxClassicBatchSize : strays.Count;
+        var batch = store.WithTombstoneAge(
+            EntryBatcher.GetFirstBatch(strays.GetRange(0, Math.Min(maxCount, strays.Count)), out _),
+            context.Now
+        );
+        _isMovingStrays = true;
+        requests.Send(
+            owner,
+            requestId => new StoreRequest(requestId, batch, ReplicaRangeStart: null),
+            response =>
+            {
+                _isMovingStrays = false;
+                if (
+                    response is StoreResponse { IsFull: false, MustKeepCopies: false } storeResponse
+                    && DeleteAcceptedStrays(batch, storeResponse.RangeStart, owner.Id)
+                )
+                {
+                    MoveStrays();
+                }
+            }
+        );
+    }
+
+    private bool DeleteAcceptedStrays(List<StoreEntry> sent, RingId from, RingId to)
+    {
+        var deleted = false;
+        foreach (var entry in sent)
+        {
+            if (
+                entry.Name.KeyId.IsInRange(from, to)
+                && store.Find(entry.Name) is { } local
+                && local.Version == entry.Version
+                && IsStray(local)
+            )
+            {
+                store.Delete(local);
+                deleted = true;
+            }
+        }
+
+        return deleted;
+    }
+
+    /// <summary>
+    /// Deletes strays that are so old that their keys may have been removed and the tombstones discarded.
+    /// </summary>
+    private void DeleteAllStrays()
+    {
+        List<StoreEntry> strays = [.. store.GetAll()];
+        foreach (var entry in strays)
+        {
+            if (IsStray(entry))
+            {
+                store.Delete(entry);
+            }
+        }
+    }
+
+    private StoreEntry? FindFirstStray()
+    {
+        foreach (var entry in store.GetAll())
+        {
+            if (IsStray(entry))
+            {
+                return entry;
+            }
+        }
+
+        return null;
+    }
+
+    private bool IsStray(StoreEntry entry) =>
+        !range.Owns(entry.Name.KeyId) && !_replicaAssignments.Covers(entry.Name.KeyId);
+
+    private void AssignReplicaRange(NodeRef owner, RingId? from)
+    {
+        if (from is { } start)
+        {
+            _replicaAssignments.Assign(owner, start);
+        }
+    }
+
+    private void EndSync(bool allResponded, RingId from)
+    {
+        _isSyncing = false;
+        if (allResponded)
+        {
+            range.MarkSynced(from);
+        }
+
+        if (_mustSyncAgain)
+        {
+            _mustSyncAgain = false;
+            SyncRange();
+        }
+    }
+
+    /// <summary>Whether a part has too many entries, or too long keys, to summarize in one message.</summary>
+    private bool IsTooLargeToSummarize(RangeDigest digest, RingId from, RingId to)
+    {
+        var bytes = 0L;
+        if (digest.Count <= MaxSummaries)
+        {
+            foreach (var entry in store.GetRange(from, to))
+            {
+                bytes += entry.Name.Key?.Length ?? 0;
+            }
+        }
+
+        return digest.Count > MaxSummaries || bytes > MaxSummaryChars;
+    }
+
+    private List<EntrySummary> GetSummaries(RingId from, RingId to)
+    {
+        var summaries = new List<EntrySummary>();
+        foreach (var entry in store.GetRange(from, to))
+        {
+            summaries.Add(new EntrySummary(entry.Name, entry.Version));
+        }
+
+        return summaries;
+    }
+
+    private bool IsInSuccessorList(NodeRef other)
+    {
+        foreach (var successor in table.Successors)
+        {
+            if (successor == other)
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    private List<NodeRef> GetSuccessorsOnDistinctHosts(int count)
+    {
+        var nodes = new List<NodeRef>();
+        foreach (var successor in table.Successors)
+        {
+            if (nodes.Count >= count)
+            {
+                break;
+            }
+
+            if (
+                successor.Address != context.Self.Address
+                && !membership.ClassicAddresses.Contains(successor.Address)
+                && !nodes.Exists(other => other.Address == successor.Address)
+            )
+            {
+                nodes.Add(successor);
+            }
+        }
+
+        return nodes;
+    }
+}

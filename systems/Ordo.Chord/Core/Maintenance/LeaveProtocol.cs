@@ -1,0 +1,405 @@
+using Ordo.Chord.Core.Keys;
+using Ordo.Chord.Core.Messages;
+using Ordo.Chord.Core.Routing;
+using Ordo.Primitives;
+
+namespace Ordo.Chord.Core.Maintenance;
+
+/// <summary>Both sides of a voluntary departure: leaving the ring, and taking over from a node that leaves.</summary>
+/// <remarks>
+/// <para>
+/// A leaving node finishes its writes, transfers its entries to its successor, and offers the successor its range with
+/// a <see cref="LeaveRequest"/> message. Once the offer is accepted, it informs its predecessor. Any number of nodes may do
+/// this at the same time. Five rules ensure that the keys reach a node that stays:
+/// </para>
+/// <list type="number">
+/// <item>
+/// A node transfers every entry that it stores, not only those in its range. Just after a join or another departure,
+/// it may hold the only copy of a key that it does not own.
+/// </item>
+/// <item>
+/// A node rejects offers while its own offer may have been accepted, and it repeats its transfer after accepting one.
+/// Its own offer is therefore always accepted later than those it accepted, so keys cannot be handed around in a
+/// circle. A rejected node retries after a random delay, which breaks the tie when the whole ring leaves.
+/// </item>
+/// <item>
+/// A node lets a join into its range finish first. The joining node may be the only one that stays, and it must be
+/// able to fetch the writes that it missed while joining.
+/// </item>
+/// <item>
+/// A node is the last one only if its <see cref="ConfirmedRange"/> is the whole ring. Knowing no other node proves
+/// nothing. After a few timeouts, a group of leaving nodes can form a ring of its own while other nodes stay. Handovers
+/// within that group never cover the ranges of the nodes outside it. Any node but the last one must find a node that
+/// takes its keys, or the departure fails.
+/// </item>
+/// <item>
+/// A node passes on its contacts, the addresses that it has recently known, along with its keys. The node that ends up
+/// with the keys of such a group can therefore find a host that only another node of the group knew.
+/// </item>
+/// </list>
+/// </remarks>
+internal sealed class LeaveProtocol(
+    NodeContext context,
+    RequestTracker requests,
+    RoutingTable table,
+    Membership membership,
+    ChordProtocol protocol,
+    KeyRange range,
+    KeyStore store
+)
+{
+    /// <summary>The slowest expected transfer. A large store extends the timeout accordingly.</summary>
+    private const long MinBytesPerSecond = 8 * 1024 * 1024;
+
+    /// <summary>How many addresses are remembered and passed on. The most recently seen ones are kept.</summary>
+    private const int MaxContacts = 64;
+
+    /// <summary>How many contacts a node without a successor tries in each stabilization interval.</summary>
+    private const int ContactsPerSearch = 16;
+
+    /// <summary>The addresses of other hosts that may still be running.</summary>
+    private readonly RecentAddresses _contacts = new(MaxContacts);
+
+    /// <summary>The nodes that are joining in this node's range, and when each is assumed to have given up.</summary>
+    private readonly Dictionary<NodeRef, Instant> _joiners = [];
+
+    private Phase _phase = Phase.NotStarted;
+    private TimeSpan _timeout;
+    private Instant _deadline = Instant.DistantFuture;
+    private Instant _retryAt = Instant.DistantPast;
+    private Instant _nextSearch = Instant.DistantPast;
+
+    /// <summary>What currently prevents the handover. It is reported if the deadline passes.</summary>
+    private string _blockedReason = "writes or a join were still in progress";
+
+    /// <summary>Whether this node has sent an offer, and its latest offer has not been explicitly rejected.</summary>
+    private bool _offerMayBeAccepted;
+
+    /// <summary>How many offers this node has accepted. A change during a transfer means that it missed keys.</summary>
+    private int _offersAccepted;
+
+    private enum Phase
+    {
+        /// <summary>The node is not leaving.</summary>
+        NotStarted,
+
+        /// <summary>The node waits for writes, for a join, or for the time of its next attempt.</summary>
+        Waiting,
+
+        /// <summary>An attempt is in progress: first the transfer of the entries, then the offer.</summary>
+        HandingOver,
+
+        /// <summary>The offer was accepted, no handover was needed, or the deadline has passed.</summary>
+        Finished,
+    }
+
+    /// <summary>Why the keys could not be handed over, or null if the departure has not failed.</summary>
+    public string? Error { get; private set; }
+
+    /// <summary>When <see cref="Advance"/> must be called next.</summary>
+    public Instant NextDeadline => _retryAt > context.Now ? Instant.Min(_retryAt, _deadline) : _deadline;
+
+    private bool IsLastNode => range.Confirmed.GetStartAfterJoiners() == context.Self.Id;
+
+    /// <summary>Starts to leave the ring.</summary>
+    public void Leave()
+    {
+        if (!membership.IsOnRing)
+        {
+            membership.State = NodeState.Left;
+        }
+        else if (_phase == Phase.NotStarted)
+        {
+            membership.State = NodeState.Leaving;
+            _phase = Phase.Waiting;
+            _timeout = context.Options.LeaveTimeout + TimeSpan.FromSeconds(store.SizeInBytes / MinBytesPerSecond);
+            _deadline = context.Now + _timeout;
+            CollectContacts();
+        }
+    }
+
+    /// <summary>Remembers a host that this node can turn to if it loses all its successors while leaving.</summary>
+    private void AddContact(string address)
+    {
+        if (address != context.Self.Address && !membership.ClassicAddresses.Contains(address))
+        {
+            _contacts.Add(address);
+        }
+    }
+
+    /// <summary>Adds the hosts that this node knows now. The routing table may soon forget them.</summary>
+    private void CollectContacts()
+    {
+        foreach (var address in membership.LostAddresses.All)
+        {
+            AddContact(address);
+        }
+
+        foreach (var known in table.GetKnownNodes())
+        {
+            AddContact(known.Address);
+        }
+
+        if (table.Predecessor is { } predecessor)
+        {
+            AddContact(predecessor.Address);
+        }
+    }
+
+    /// <summary>Records whether the sender of a request is still joining, and adds it to the contacts.</summary>
+    public void TrackJoin(NodeRef sender, bool isInProgress)
+    {
+        AddContact(sender.Address);
+        ForgetAbandonedJoins();
+        _joiners.Remove(sender);
+        if (isInProgress && _joiners.Count < ChordOptions.MaxConcurrentJoins)
+        {
+            _joiners.Add(sender, context.Now + context.Options.LeaseDuration);
+            range.Confirmed.OnJoining(sender.Id);
+        }
+    }
+
+    private void ForgetAbandonedJoins()
+    {
+        foreach (var (joiner, deadline) in _joiners)
+        {
+            if (deadline <= context.Now)
+            {
+                _joiners.Remove(joiner);
+            }
+        }
+    }
+
+    /// <summary>
+    /// Whether a join into this node's range has yet to finish. The node waits for at most half of its timeout, so
+    /// that joins that keep failing cannot prevent the handover.
+    /// </summary>
+    private bool MustWaitForJoin()
+    {
+        ForgetAbandonedJoins();
+        var hasTime = context.Now + (_timeout / 2) < _deadline;
+        return _joiners.Count > 0 && hasTime;
+    }
+
+    /// <summary>Advances the departure. Called after every input.</summary>
+    /// <param name="isWriting">Whether a write is in progress. The transfer could miss it, so it has to wait.</param>
+    public void Advance(bool isWriting)
+    {
+        if (context.Now >= _deadline)
+        {
+            Error = store.LiveKeyCount > 0 ? $"{_blockedReason} after {_timeout.TotalSeconds} s" : null;
+            Finish(handoverTarget: null);
+        }
+        else if (_phase == Phase.Waiting && context.Now >= _retryAt && !isWriting && !MustWaitForJoin())
+        {
+            _phase = Phase.HandingOver;
+            ChooseSuccessor();
+        }
+    }
+
+    /// <summary>Starts one attempt to hand over. Every attempt ends in Finish or in RetryLater.</summary>
+    private void ChooseSuccessor()
+    {
+        CollectContacts();
+        membership.FallBackToPredecessor();
+        var successor = table.Successor;
+        if (membership.IsClassic(successor))
+        {
+            // The host saves the keys through the classic protocol after the registry has removed this node.
+            Finish(successor);
+        }
+        else if (successor != context.Self)
+        {
+            TransferEntries(successor);
+        }
+        else if (IsLastNode || store.LiveKeyCount == 0)
+        {
+            Finish(handoverTarget: null);
+        }
+        else
+        {
+            SearchForSuccessor();
+            RetryLater("no other node was reachable");
+        }
+    }
+
+    /// <summary>Pings the next few contacts. A host responds only if it has a node that is not leaving.</summary>
+    private void SearchForSuccessor()
+    {
+        if (context.Now < _nextSearch)
+        {
+            return;
+        }
+
+        _nextSearch = context.Now + context.Options.StabilizeInterval;
+        foreach (var address in _contacts.Next(ContactsPerSearch))
+        {
+            requests.SendToAddress(
+                address,
+                requestId => new Ping(requestId),
+                (responder, response) => protocol.AdoptSuccessorIfCloser(response is Pong ? responder : null)
+            );
+        }
+    }
+
+    /// <summary>Copies every entry that the successor lacks, and offers the range if nothing changed since.</summary>
+    private void TransferEntries(NodeRef successor)
+    {
+        var versionBefore = (range.Version, _offersAccepted);
+        _blockedReason = $"the transfer to {successor.Address} was incomplete";
+        new RangeSync(context, requests, store, successor, RangeSyncMode.Handover, result =>
+        {
+            if (_phase == Phase.Finished)
+            {
+                return;
+            }
+
+            var isOutdated = versionBefore != (range.Version, _offersAccepted) || successor != table.Successor;
+            if (result.IsPeerFull)
+            {
+                RetryLater($"{successor.Address} had no free space");
+            }
+            else if (!result.IsComplete || isOutdated || MustWaitForJoin())
+            {
+                RetryLater(_blockedReason);
+            }
+            else
+            {
+                OfferRange(successor);
+            }
+        }).Start(context.Self.Id, context.Self.Id);
+    }
+
+    /// <summary>Asks the successor to take over. This node never serves its range again, even if rejected.</summary>
+    private void OfferRange(NodeRef successor)
+    {
+        membership.IsHandingOver = true;
+        _offerMayBeAccepted = true;
+        _blockedReason = $"{successor.Address} had not accepted them";
+        SendLeaveRequest(successor, response =>
+        {
+            if (_phase == Phase.Finished)
+            {
+                return;
+            }
+
+            if (response is LeaveResponse)
+            {
+                membership.SetHandoverTarget(successor);
+                Finish(successor);
+                return;
+            }
+
+            // After a timeout the outcome is unknown. Only a rejection proves that the range is still this node's.
+            if (response is NotifyResponse rejection)
+            {
+                _offerMayBeAccepted = false;
+                if (rejection.Predecessor is { } closerSuccessor)
+                {
+                    membership.SetSuccessors(closerSuccessor, [.. table.Successors]);
+                }
+            }
+
+            RetryLater(_blockedReason);
+        });
+    }
+
+    private void RetryLater(string reason)
+    {
+        var interval = context.Options.StabilizeInterval;
+        _blockedReason = reason;
+        _phase = Phase.Waiting;
+        _retryAt = context.Now + context.Random.NextInRange(interval / 100, interval / 10);
+    }
+
+    /// <summary>Ends the departure. If a node has taken over, the predecessor is pointed to it first.</summary>
+    /// <param name="handoverTarget">The node that has taken over this node's range, or null if no node has.</param>
+    private void Finish(NodeRef? handoverTarget)
+    {
+        _phase = Phase.Finished;
+        _deadline = Instant.DistantFuture;
+        membership.IsHandingOver = true;
+        if (
+            handoverTarget is not null
+            && table.Predecessor is { } predecessor
+            && predecessor != handoverTarget
+            && predecessor != table.Successor
+            && !membership.IsClassic(predecessor)
+        )
+        {
+            SendLeaveRequest(predecessor, _ => membership.State = NodeState.Left);
+        }
+        else
+        {
+            membership.State = NodeState.Left;
+        }
+    }
+
+    private void SendLeaveRequest(NodeRef neighbor, Action<RingResponse?> callback)
+    {
+        CollectContacts();
+        var contacts = new List<NodeRef>();
+        foreach (var address in _contacts.All)
+        {
+            contacts.Add(NodeRef.FromAddress(address));
+        }
+
+        requests.Send(
+            neighbor,
+            requestId => new LeaveRequest(
+                requestId,
+                table.Predecessor,
+                range.Start,
+                range.Confirmed.GetStartAfterJoiners(),
+                [.. table.Successors],
+                contacts
+            ),
+            callback
+        );
+    }
+
+    /// <summary>Handles the departure of a neighbor. The message is an offer if this node is its successor.</summary>
+    public void HandleLeaveRequest(NodeRef leavingNode, LeaveRequest request)
+    {
+        foreach (var contact in request.Contacts)
+        {
+            AddContact(contact.Address);
+        }
+
+        var isOffer = request.Successors.Count > 0 && request.Successors[0] == context.Self;
+        if (isOffer)
+        {
+            if (GetOfferRejection(leavingNode, request.RequestId) is { } rejection)
+            {
+                context.Send(leavingNode, rejection);
+                return;
+            }
+
+            _offersAccepted++;
+            membership.TakeOverRange(leavingNode, request);
+        }
+
+        _joiners.Remove(leavingNode);
+        membership.OnNodeLeft(leavingNode, request.Successors);
+        context.Send(leavingNode, new LeaveResponse(request.RequestId));
+    }
+
+    /// <summary>Returns the response that rejects an offer, or null if the offer can be accepted.</summary>
+    private RingResponse? GetOfferRejection(NodeRef leavingNode, ulong requestId)
+    {
+        // This node has already passed on its own keys, so further keys would be lost with it.
+        if (_phase == Phase.Finished)
+        {
+            return new NotOnRingResponse(requestId);
+        }
+
+        // The leaving node has skipped its real successor.
+        if (table.Predecessor is { } closerSuccessor && closerSuccessor.Id.IsBetween(leavingNode.Id, context.Self.Id))
+        {
+            return new NotifyResponse(requestId, closerSuccessor);
+        }
+
+        // If this node's own offer has been accepted, it is too late to pass on more keys. The other node retries.
+        return _offerMayBeAccepted ? new NotifyResponse(requestId, null) : null;
+    }
+}

@@ -1,0 +1,103 @@
+namespace Ordo.Chord.Core.Registry;
+
+/// <summary>The Mersenne Twister, from whose numbers the ids of the teaching ring are drawn.</summary>
+/// <remarks>
+/// Its period is 2^19937 − 1 (Matsumoto and Nishimura, "Mersenne Twister: A 623-dimensionally equidistributed uniform
+/// pseudo-random number generator", 1998); it is seeded by an array as in their version of 2002.
+/// </remarks>
+internal sealed class MersenneTwister
+{
+    private const int StateLength = 624;
+    private const int MiddleOffset = 397;
+    private const uint TwistMatrix = 0x9908B0DF;
+    private const uint UpperMask = 0x80000000;
+    private const uint LowerMask = 0x7FFFFFFF;
+
+    private readonly uint[] _state = new uint[StateLength];
+    private int _next = StateLength;
+
+    /// <summary>Seeds it with a key of at least one number.</summary>
+    public MersenneTwister(params ReadOnlySpan<uint> key)
+    {
+        if (key.IsEmpty)
+        {
+            throw new ArgumentException("A key has at least one number.", nameof(key));
+        }
+
+        SeedByNumber(19650218);
+        SeedByArray(key);
+    }
+
+    /// <summary>The next 32 bits.</summary>
+    public uint Next()
+    {
+        if (_next == StateLength)
+        {
+            Twist();
+        }
+
+        var value = _state[_next++];
+        value ^= value >> 11;
+        value ^= (value << 7) & 0x9D2C5680;
+        value ^= (value << 15) & 0xEFC60000;
+        return value ^ (value >> 18);
+    }
+
+    private void SeedByNumber(uint seed)
+    {
+        _state[0] = seed;
+        for (var i = 1; i < StateLength; i++)
+        {
+            _state[i] = unchecked((1812433253 * (_state[i - 1] ^ (_state[i - 1] >> 30))) + (uint)i);
+        }
+    }
+
+    private void SeedByArray(ReadOnlySpan<uint> key)
+    {
+        var index = 1;
+        for (int step = 0, keyIndex = 0; step < Math.Max(StateLength, key.Length); step++)
+        {
+            Mix(index, 1664525, unchecked(key[keyIndex] + (uint)keyIndex));
+            index = NextSeedIndex(index);
+            keyIndex = (keyIndex + 1) % key.Length;
+        }
+
+        for (var step = 1; step < StateLength; step++)
+        {
+            Mix(index, 1566083941, unchecked((uint)-index));
+            index = NextSeedIndex(index);
+        }
+
+        _state[0] = UpperMask;
+    }
+
+    private void Mix(int index, uint factor, uint addend) =>
+        _state[index] = unchecked(
+            (_state[index] ^ ((_state[index - 1] ^ (_state[index - 1] >> 30)) * factor)) + addend
+        );
+
+    /// <summary>
+    /// The word after this one; the first takes over the value of the last whenever the seeding comes round.
+    /// </summary>
+    private int NextSeedIndex(int index)
+    {
+        if (index < StateLength - 1)
+        {
+            return index + 1;
+        }
+
+        _state[0] = _state[StateLength - 1];
+        return 1;
+    }
+
+    private void Twist()
+    {
+        for (var i = 0; i < StateLength; i++)
+        {
+            var bits = (_state[i] & UpperMask) | (_state[(i + 1) % StateLength] & LowerMask);
+            _state[i] = _state[(i + MiddleOffset) % StateLength] ^ (bits >> 1) ^ ((bits & 1) == 0 ? 0 : TwistMatrix);
+        }
+
+        _next = 0;
+    }
+}

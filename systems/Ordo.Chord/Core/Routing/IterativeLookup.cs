@@ -1,0 +1,213 @@
+using Ordo.Chord.Core.Messages;
+
+namespace Ordo.Chord.Core.Routing;
+
+/// <summary>What a lookup found.</summary>
+/// <param name="Owner">The first living node at the place or behind it; null when the way ended nowhere.</param>
+/// <param name="Path">The nodes that answered, in order, the owner last.</param>
+/// <param name="TimeoutCount">How many nodes on the way did not answer.</param>
+internal sealed record LookupResult(NodeRef? Owner, IReadOnlyList<NodeRef> Path, int TimeoutCount);
+
+/// <summary>Finds the owner of a place step by step (iterative lookup, Stoica et al. 2001, §4.3).</summary>
+/// <remarks>
+/// Each node asked names nearer ones, until one that lies just before the place tells who is behind it and that one
+/// answers. A silent node is passed over for the next best that is known. What a node far before the place knows of its
+/// successors is old: as long as a dead node stands between the place and the one that would be the owner, the nodes
+/// nearer to the place are asked as well, since somebody may have joined there.
+/// </remarks>
+internal sealed class IterativeLookup(
+    NodeContext context,
+    RequestTracker requests,
+    RingId target,
+    Action<LookupResult> callback
+)
+{
+    /// <summary>Where a lookup ends that finds more and more nodes and no owner: a ring whose nodes lie.</summary>
+    private const int MaxQueries = 512;
+
+    private readonly HashSet<NodeRef> _seen = [];
+    private readonly List<NodeRef> _precedingNodes = [];
+    private readonly List<NodeRef> _ownerCandidates = [];
+    private readonly HashSet<NodeRef> _presumedOwners = [];
+    private readonly List<NodeRef> _path = [];
+    private LookupStepResponse? _localStep;
+    private NodeRef? _owner;
+    private NodeRef? _closestPreceding;
+    private bool _mayHaveCloserOwner;
+    private int _queryCount;
+    private int _timeoutCount;
+
+    public void StartLocally(LookupStepResponse localStep)
+    {
+        _localStep = localStep;
+        if (localStep.OwnsTarget)
+        {
+            _owner = context.Self;
+            Complete();
+            return;
+        }
+
+        AddCandidates(localStep);
+        QueryNext();
+    }
+
+    /// <summary>Begins at whichever node there is at an address.</summary>
+    public void StartAt(string address)
+    {
+        _queryCount++;
+        requests.SendToAddress(
+            address,
+            requestId => new LookupStepRequest(requestId, target),
+            (responder, response) =>
+            {
+                if (response is LookupStepResponse step)
+                {
+                    _seen.Add(responder);
+                    HandleStep(responder, step);
+                }
+                else
+                {
+                    _timeoutCount++;
+                    Complete();
+                }
+            }
+        );
+    }
+
+    /// <summary>
+    /// Asks the best node not asked yet: one that may be the owner, else the one nearest before the place.
+    /// </summary>
+    private void QueryNext()
+    {
+        var next = RemoveClosest(_ownerCandidates, static (candidate, target) => candidate.Id - target);
+        if (next is null && (_owner is null || _mayHaveCloserOwner))
+        {
+            next = RemoveClosest(_precedingNodes, static (candidate, target) => target - candidate.Id);
+            next = _owner is not null && next is not null && !IsClosestPrecedingSoFar(next) ? null : next;
+        }
+
+        if (next is null || ++_queryCount > MaxQueries)
+        {
+            Complete();
+        }
+        else if (next == context.Self && _localStep is not null)
+        {
+            HandleStep(next, _localStep);
+        }
+        else
+        {
+            Query(next);
+        }
+    }
+
+    private bool IsClosestPrecedingSoFar(NodeRef candidate) =>
+        _closestPreceding is null || target - candidate.Id < target - _closestPreceding.Id;
+
+    private void Query(NodeRef next) =>
+        requests.Send(
+            next,
+            requestId => new LookupStepRequest(requestId, target),
+            response =>
+            {
+                if (response is LookupStepResponse step)
+                {
+                    HandleStep(next, step);
+                }
+                else
+                {
+                    _timeoutCount++;
+                    QueryNext();
+                }
+            }
+        );
+
+    private void HandleStep(NodeRef responder, LookupStepResponse step)
+    {
+        if (step != _localStep)
+        {
+            _path.Add(responder);
+        }
+
+        if (step.OwnsTarget)
+        {
+            _owner = responder;
+            Complete();
+        }
+        else if (_presumedOwners.Contains(responder))
+        {
+            // The nearest one known to live. Only one that joined before it can be nearer: its predecessor or,
+            // if that has died, one that those before both may know.
+            _owner = responder;
+            _ownerCandidates.Clear();
+            _mayHaveCloserOwner =
+                step.Predecessor is not { } predecessor || predecessor.Id - target < responder.Id - target;
+            if (_mayHaveCloserOwner && step.Predecessor is { } closerOwner)
+            {
+                AddOwnerCandidate(closerOwner);
+            }
+
+            QueryNext();
+        }
+        else
+        {
+            _closestPreceding =
+                step.OwnerCandidates.Count > 0 && IsClosestPrecedingSoFar(responder) ? responder : _closestPreceding;
+            AddCandidates(step);
+            QueryNext();
+        }
+    }
+
+    private void AddCandidates(LookupStepResponse step)
+    {
+        foreach (var owner in step.OwnerCandidates)
+        {
+            AddOwnerCandidate(owner);
+        }
+
+        foreach (var closer in step.ClosestPrecedingNodes)
+        {
+            if (_seen.Add(closer))
+            {
+                _precedingNodes.Add(closer);
+            }
+        }
+    }
+
+    private void AddOwnerCandidate(NodeRef owner)
+    {
+        if (_seen.Add(owner) && (_owner is null || owner.Id - target < _owner.Id - target))
+        {
+            _presumedOwners.Add(owner);
+            _ownerCandidates.Add(owner);
+        }
+    }
+
+    private NodeRef? RemoveClosest(List<NodeRef> candidates, Func<NodeRef, RingId, RingId> distance)
+    {
+        NodeRef? best = null;
+        foreach (var candidate in candidates)
+        {
+            if (best is null || distance(candidate, target) < distance(best, target))
+            {
+                best = candidate;
+            }
+        }
+
+        if (best is not null)
+        {
+            candidates.Remove(best);
+        }
+
+        return best;
+    }
+
+    private void Complete()
+    {
+        if (_owner is not null && _path.Remove(_owner))
+        {
+            _path.Add(_owner);
+        }
+
+        callback(new LookupResult(_owner, _path, _timeoutCount));
+    }
+}

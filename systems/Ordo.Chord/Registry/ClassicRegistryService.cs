@@ -1,0 +1,88 @@
+using Grpc.Core;
+using Ordo.Chord.Classic;
+using Ordo.Chord.Core.Registry;
+using Ordo.CommandLine;
+
+namespace Ordo.Chord.Registry;
+
+/// <summary>
+/// The registry's half of <c>ChordServices</c>. The methods of a node say whose they are.
+/// </summary>
+internal sealed class ClassicRegistryService(RegistryTableManager tableManager) : ChordServices.ChordServicesBase
+{
+    public override Task<register_output> register(register_input request, ServerCallContext context)
+    {
+        if (!HostAndPort.TryCreate(request.Ipaddr, request.Port, out var address, out var error))
+        {
+            throw new RpcException(new Status(StatusCode.InvalidArgument, error));
+        }
+
+        return Task.FromResult(
+            ApplyChange(() => tableManager.Register(address)) is { } node
+                ? new register_output { Id = node.Id, M = $"{tableManager.Table.Bits}" }
+                : new register_output { Id = ClassicMessages.NoId, M = ClassicMessages.RingFull }
+        );
+    }
+
+    public override Task<deregister_output> deregister(deregister_input request, ServerCallContext context)
+    {
+        var removed = ApplyChange(() => tableManager.Remove(request.Id));
+        var message = removed
+            ? ClassicMessages.FormatDeregistered(request.Id)
+            : ClassicMessages.FormatNodeNotFound(request.Id);
+        return Task.FromResult(new deregister_output { State = removed, Message = message });
+    }
+
+    public override Task<pft_output> populate_finger_table(pft_input request, ServerCallContext context)
+    {
+        var table = tableManager.Table;
+        var node = table.Find(request.Id)
+            ?? throw new RpcException(new Status(StatusCode.NotFound, ClassicMessages.FormatNodeNotFound(request.Id)));
+        var fingers = table.GetFingers(node).Select(FormatEntry);
+        return Task.FromResult(
+            new pft_output { Predecessor = table.GetPredecessor(node).Id, FingerTable = { fingers } }
+        );
+    }
+
+    public override Task<gci_output> get_chord_info(gci_input request, ServerCallContext context) =>
+        Task.FromResult(new gci_output { Info = { tableManager.Table.Nodes.Select(FormatEntry) } });
+
+    public override Task<connection_type_output> connection_type(
+        connection_type_input request,
+        ServerCallContext context
+    ) => Task.FromResult(new connection_type_output { Type = ClassicMessages.RegistryType });
+
+    public override Task<save_output> save(save_input request, ServerCallContext context) =>
+        throw CreateNodeOnlyError("save");
+
+    public override Task<remove_output> remove(remove_input request, ServerCallContext context) =>
+        throw CreateNodeOnlyError("remove");
+
+    public override Task<find_output> find(find_input request, ServerCallContext context) =>
+        throw CreateNodeOnlyError("find");
+
+    public override Task<deligate_output> deligate_ids(deligate_input request, ServerCallContext context) =>
+        throw CreateNodeOnlyError("deligate_ids");
+
+    public override Task<gft_output> get_finger_table(gft_input request, ServerCallContext context) =>
+        throw CreateNodeOnlyError("get_finger_table");
+
+    private static RpcException CreateNodeOnlyError(string method) =>
+        new(new Status(StatusCode.Unimplemented, $"This is the registry: {method} is for a node."));
+
+    private static T ApplyChange<T>(Func<T> change)
+    {
+        try
+        {
+            return change();
+        }
+        catch (IOException failure)
+        {
+            throw new RpcException(
+                new Status(StatusCode.Unavailable, $"The registry cannot write its table: {failure.Message}", failure)
+            );
+        }
+    }
+
+    private static string FormatEntry(RegisteredNode node) => new ClassicNodeEntry(node.Id, node.Address).ToString();
+}

@@ -1,0 +1,146 @@
+using Grpc.Core;
+using Ordo.Chord.Core;
+using Ordo.Chord.Links;
+using Ordo.Chord.Node;
+using Ordo.Chord.V1;
+using OperationKind = Ordo.Chord.Core.Messages.OperationKind;
+using OutcomeKind = Ordo.Chord.Core.Messages.OutcomeKind;
+
+namespace Ordo.Chord.Services;
+
+/// <summary>
+/// <c>ordo.chord.v1.Chord</c>: texts, lookups and the node from inside (see ordo/chord/v1/chord.proto).
+/// </summary>
+internal sealed class ChordService(Task<NodeHost> hostReady) : V1.Chord.ChordBase
+{
+    /// <summary>A node as it is in this moment; null when this host has none of that id.</summary>
+    public static Description? Describe(IReadOnlyList<ChordNode> nodes, RingId? id)
+    {
+        var node = id is null ? nodes[0] : nodes.FirstOrDefault(node => node.Self.Id == id);
+        if (node is null)
+        {
+            return null;
+        }
+
+        var keys = node.Store.CountLiveKeys(node.Range.Start, node.Self.Id);
+        return new Description
+        {
+            Self = RingCodec.ToWire(node.Self),
+            Bits = node.Options.IdSpace.Bits,
+            Hash = node.Options.IdSpace.Hash == KeyHashAlgorithm.Sha1 ? "sha1" : "adler32",
+            Mode = node.Options.UsesRegistry ? "registry" : "ring",
+            Replicas = node.Options.ReplicationFactor,
+            Predecessor = node.Table.Predecessor is { } predecessor ? RingCodec.ToWire(predecessor) : null,
+            Successors = { node.Table.Successors.Select(RingCodec.ToWire) },
+            Fingers = { GetFingerRanges(node) },
+            Keys = keys,
+            Copies = node.Store.LiveKeyCount - keys,
+            RangeStart = RingCodec.ToWire(node.Range.Start),
+            Here = { nodes.Select(localNode => RingCodec.ToWire(localNode.Self)) },
+        };
+    }
+
+    /// <summary>Fingers that follow each other and lead to the same node are told as one.</summary>
+    private static IEnumerable<Finger> GetFingerRanges(ChordNode node)
+    {
+        var fingers = node.Table.Fingers;
+        for (var first = 0; first < fingers.Count; )
+        {
+            var last = first;
+            while (last + 1 < fingers.Count && fingers[last + 1] == fingers[first])
+            {
+                last++;
+            }
+
+            yield return new Finger
+            {
+                First = first,
+                Last = last,
+                Start = RingCodec.ToWire(node.Options.IdSpace.GetFingerStart(node.Self.Id, first)),
+                Node = RingCodec.ToWire(fingers[first] ?? node.Self),
+            };
+            first = last + 1;
+        }
+    }
+
+    public override async Task<GetReply> Get(GetRequest request, ServerCallContext context)
+    {
+        var (_, outcome) = await GrpcOperations.ExecuteAsync(
+            hostReady,
+            OperationKind.Get,
+            request.Key,
+            null,
+            context.CancellationToken
+        );
+        return outcome.Kind == OutcomeKind.Success
+            ? new GetReply { Text = outcome.Text ?? "", Owner = RingCodec.ToWire(outcome.Owner!) }
+            : throw new RpcException(
+                new Status(
+                    StatusCode.NotFound,
+                    $"no text under this key; it would be on the node at {outcome.Owner!.Address}"
+                )
+            );
+    }
+
+    public override async Task<PutReply> Put(PutRequest request, ServerCallContext context)
+    {
+        var kind = request.OnlyIfAbsent ? OperationKind.PutIfAbsent : OperationKind.Put;
+        var (_, outcome) = await GrpcOperations.ExecuteAsync(
+            hostReady,
+            kind,
+            request.Key,
+            request.Text,
+            context.CancellationToken
+        );
+        return new PutReply { Saved = outcome.Kind == OutcomeKind.Success, Owner = RingCodec.ToWire(outcome.Owner!) };
+    }
+
+    public override async Task<RemoveReply> Remove(RemoveRequest request, ServerCallContext context)
+    {
+        var (_, outcome) = await GrpcOperations.ExecuteAsync(
+            hostReady,
+            OperationKind.Remove,
+            request.Key,
+            null,
+            context.CancellationToken
+        );
+        return new RemoveReply
+        {
+            Removed = outcome.Kind == OutcomeKind.Success,
+            Owner = RingCodec.ToWire(outcome.Owner!),
+        };
+    }
+
+    public override async Task<LookUpReply> LookUp(LookUpRequest request, ServerCallContext context)
+    {
+        var (host, outcome) = await GrpcOperations.ExecuteAsync(
+            hostReady,
+            OperationKind.Find,
+            request.Key,
+            null,
+            context.CancellationToken
+        );
+        var keyId = host.Options.IdSpace.HashKey(request.Key);
+        return new LookUpReply
+        {
+            Place = RingCodec.ToWire(keyId),
+            Path = { outcome.Path.Select(RingCodec.ToWire) },
+            Found = outcome.Kind == OutcomeKind.Success,
+        };
+    }
+
+    public override async Task<Description> Describe(DescribeRequest request, ServerCallContext context)
+    {
+        var host = await hostReady.WaitAsync(context.CancellationToken);
+        RingId? id = null;
+        if (request.HasId)
+        {
+            id = RingCodec.TryReadId(request.Id, out var parsedId)
+                ? parsedId
+                : throw new RpcException(new Status(StatusCode.InvalidArgument, $"an id has {RingId.Bits / 8} bytes"));
+        }
+
+        return await host.InvokeAsync((nodes, _) => Describe(nodes, id), context.CancellationToken)
+            ?? throw new RpcException(new Status(StatusCode.NotFound, "no node of this address has that id"));
+    }
+}

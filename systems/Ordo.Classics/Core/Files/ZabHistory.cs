@@ -1,0 +1,252 @@
+using Ordo.Primitives;
+
+namespace Ordo.Classics.Core.Files;
+
+/// <summary>The durable state of a Zab follower: its two epochs and the transactions that it has logged.</summary>
+/// <remarks>
+/// Every change is encoded as a journal record and then applied from that record, so recovery runs the same code as
+/// normal operation.
+/// </remarks>
+internal sealed class ZabHistory
+{
+    /// <summary>What the operator must do about two servers that have committed different histories.</summary>
+    public const string ConflictRecoveryHint =
+        "Both servers keep their files. Choose the history file to continue from and copy it. Then stop all servers, "
+        + "move their data directories away, and start each server with the copy as its history file.";
+
+    private readonly NodeContext _context;
+    private readonly ByteWriter _writer = new();
+    private readonly List<Transaction> _transactions = [];
+
+    /// <summary>Element n is the checksum of the first n transactions.</summary>
+    private readonly List<ulong> _checksums = [0];
+
+    /// <summary>The transactions of an unfinished replay. They have no effect until the replay is adopted.</summary>
+    private List<Transaction> _replayedTransactions = [];
+    private int _replayPrefixLength;
+
+    public ZabHistory(NodeContext context, IReadOnlyList<byte[]> records)
+    {
+        _context = context;
+        foreach (var record in records)
+        {
+            ApplyRecord(record);
+        }
+
+        _replayedTransactions = [];
+    }
+
+    private enum RecordKind : byte
+    {
+        AcceptEpoch = 1,
+        Append,
+        Commit,
+        BeginReplay,
+        AppendToReplay,
+        AdoptReplay,
+    }
+
+    /// <summary>The last epoch that this server has accepted (f.p in the paper), or 0. Epochs start at 1.</summary>
+    public long AcceptedEpoch { get; private set; }
+
+    /// <summary>The epoch of the last leader whose history this server has adopted (f.a in the paper), or 0.</summary>
+    public long CurrentEpoch { get; private set; }
+
+    /// <summary>The highest epoch that this server knows. That of an imported file has never been accepted.</summary>
+    public long HighestEpoch => Math.Max(AcceptedEpoch, _transactions is [.., var last] ? last.Zxid.Epoch : 0);
+
+    /// <summary>All logged transactions. The first <see cref="CommittedCount"/> of them are committed.</summary>
+    public IReadOnlyList<Transaction> Transactions => _transactions;
+
+    public int CommittedCount { get; private set; }
+
+    /// <summary>Identifies the cluster in which this server has committed transactions, or is 0.</summary>
+    /// <remarks>
+    /// It is the request ID of the first committed transaction that came from a client and not from an imported file.
+    /// That number is random, and all servers of a cluster agree on it as they do on every committed transaction. An ID
+    /// that the first leader chose would need an agreement of its own, because a bootstrap can fail halfway.
+    /// </remarks>
+    public long ClusterId { get; private set; }
+
+    /// <summary>How often a replay has replaced the transactions of an imported file.</summary>
+    public int ResetCount { get; private set; }
+
+    /// <summary>How recent the history is: the current epoch, and the number of transactions logged in it.</summary>
+    /// <remarks>
+    /// This orders histories in the same way as the paper's pair of current epoch and last zxid, because all servers
+    /// with the same current epoch started that epoch from the same history. An imported history has the current epoch
+    /// 0 whatever its zxids are, so it never outranks the history of a running cluster.
+    /// </remarks>
+    public Zxid Position
+    {
+        get
+        {
+            if (CurrentEpoch == 0)
+            {
+                return new Zxid(0, _transactions.Count);
+            }
+
+            var last = _transactions.Count > 0 ? _transactions[^1].Zxid : default;
+            return new Zxid(CurrentEpoch, last.Epoch == CurrentEpoch ? last.Counter + 1 : 0);
+        }
+    }
+
+    /// <summary>Returns the checksum of the first transactions, or null if there are fewer.</summary>
+    public ulong? GetPrefixChecksum(int count) => count < _checksums.Count ? _checksums[count] : null;
+
+    public void AcceptEpoch(long epoch) => WriteRecord(RecordKind.AcceptEpoch, epoch);
+
+    public void Append(Transaction transaction) => WriteRecord(RecordKind.Append, transaction);
+
+    /// <summary>Marks the first transactions as committed.</summary>
+    public void Commit(int count)
+    {
+        if (count > CommittedCount)
+        {
+            WriteRecord(RecordKind.Commit, count);
+        }
+    }
+
+    /// <summary>Starts to collect the transactions that will replace all but the first ones.</summary>
+    public void BeginReplay(int prefixLength) => WriteRecord(RecordKind.BeginReplay, prefixLength);
+
+    public void AppendToReplay(Transaction transaction) => WriteRecord(RecordKind.AppendToReplay, transaction);
+
+    /// <summary>Returns whether the replay so far results in a history that the leader of an epoch can have.</summary>
+    /// <remarks>
+    /// The zxids must increase, and none may be from a later epoch. The counters of each epoch start at 0 and have no
+    /// gaps, except in an imported file. <see cref="Position"/> and the choice of the next epoch rely on that.
+    /// </remarks>
+    public bool IsReplayValid(long epoch, int committedCount)
+    {
+        var previous = new Zxid(Epoch: 0, Counter: -1);
+        foreach (var transaction in _transactions.Take(_replayPrefixLength).Concat(_replayedTransactions))
+        {
+            var zxid = transaction.Zxid;
+            var mayBeImported = transaction.RequestId == 0 && zxid.Epoch < epoch;
+            var nextCounter = zxid.Epoch == previous.Epoch ? previous.Counter + 1 : 0;
+            var isInOrder = zxid > previous && (mayBeImported || zxid.Counter == nextCounter);
+            if (!isInOrder || zxid.Epoch > epoch)
+            {
+                return false;
+            }
+
+            previous = zxid;
+        }
+
+        return epoch > 0 && committedCount <= _replayPrefixLength + _replayedTransactions.Count;
+    }
+
+    /// <summary>
+    /// Switches to the replayed history and its epoch. One small record does that, so the switch is atomic however long
+    /// the replay was. A server that crashes earlier recovers its old history.
+    /// </summary>
+    public void AdoptReplay(long epoch) => WriteRecord(RecordKind.AdoptReplay, epoch);
+
+    private static Transaction ReadTransaction(ref ByteReader reader)
+    {
+        var zxid = new Zxid(reader.ReadVarInt64(), reader.ReadVarInt64());
+        var command = new FileCommand(reader.ReadString(), reader.ReadString(), reader.ReadString());
+        return new Transaction(zxid, command, Origin: (int)reader.ReadVarInt64(), RequestId: reader.ReadVarInt64());
+    }
+
+    private void WriteRecord(RecordKind kind, long number)
+    {
+        _writer.Clear();
+        _writer.WriteByte((byte)kind);
+        _writer.WriteVarInt64(number);
+        PersistAndApply(_writer.ToArray());
+    }
+
+    private void WriteRecord(RecordKind kind, Transaction transaction)
+    {
+        _writer.Clear();
+        _writer.WriteByte((byte)kind);
+        WriteContent(transaction);
+        _writer.WriteVarInt64(transaction.Origin);
+        _writer.WriteVarInt64(transaction.RequestId);
+        PersistAndApply(_writer.ToArray());
+    }
+
+    /// <summary>
+    /// Writes the parts of a transaction that a history file contains too. The checksum covers these.
+    /// </summary>
+    private void WriteContent(Transaction transaction)
+    {
+        _writer.WriteVarInt64(transaction.Zxid.Epoch);
+        _writer.WriteVarInt64(transaction.Zxid.Counter);
+        _writer.WriteString(transaction.Command.Operation);
+        _writer.WriteString(transaction.Command.File);
+        _writer.WriteString(transaction.Command.Text);
+    }
+
+    private void PersistAndApply(byte[] record)
+    {
+        _context.Effects.Persist(record);
+        ApplyRecord(record);
+    }
+
+    private void ApplyRecord(byte[] record)
+    {
+        var reader = new ByteReader(record);
+        switch ((RecordKind)reader.ReadByte())
+        {
+            case RecordKind.AcceptEpoch:
+                AcceptedEpoch = reader.ReadVarInt64();
+                break;
+            case RecordKind.Append:
+                AddTransaction(ReadTransaction(ref reader));
+                break;
+            case RecordKind.Commit:
+                MarkCommitted(count: (int)reader.ReadVarInt64());
+                break;
+            case RecordKind.BeginReplay:
+                _replayPrefixLength = (int)reader.ReadVarInt64();
+                _replayedTransactions = [];
+                break;
+            case RecordKind.AppendToReplay:
+                _replayedTransactions.Add(ReadTransaction(ref reader));
+                break;
+            case RecordKind.AdoptReplay:
+                ApplyAdoptReplay(epoch: reader.ReadVarInt64());
+                break;
+            default:
+                throw new InvalidOperationException($"The journal contains a record of the unknown kind {record[0]}.");
+        }
+    }
+
+    private void MarkCommitted(int count)
+    {
+        for (var index = CommittedCount; index < count && ClusterId == 0; index++)
+        {
+            ClusterId = _transactions[index].RequestId; // Imported transactions have the request ID 0.
+        }
+
+        CommittedCount = count;
+    }
+
+    private void ApplyAdoptReplay(long epoch)
+    {
+        if (_replayPrefixLength < CommittedCount)
+        {
+            CommittedCount = _replayPrefixLength;
+            ResetCount++;
+        }
+
+        var discardedCount = _transactions.Count - _replayPrefixLength;
+        _transactions.RemoveRange(_replayPrefixLength, discardedCount);
+        _checksums.RemoveRange(_replayPrefixLength + 1, discardedCount);
+        _replayedTransactions.ForEach(AddTransaction);
+        _replayedTransactions = [];
+        AcceptedEpoch = epoch;
+        CurrentEpoch = epoch;
+    }
+
+    private void AddTransaction(Transaction transaction)
+    {
+        _writer.Clear();
+        WriteContent(transaction);
+        _checksums.Add(Hash64.Compute(_writer.WrittenSpan, seed: _checksums[^1]));
+        _transactions.Add(transaction);
+    }
+}

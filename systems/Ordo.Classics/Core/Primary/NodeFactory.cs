@@ -1,0 +1,14 @@
+namespace Ordo.Classics.Core.Primary;
+
+internal static class NodeFactory
+{
+    /// <summary>Creates the state machine of one server.</summary>
+    public static INode<Message> Create(OrderingProtocol protocol, NodeSettings settings, ServerState? storedState)
+    {
+        INode<Message> node =
+            protocol == OrderingProtocol.Primary
+                ? new PrimaryBackupNode(settings, storedState)
+                : new MulticastNode(settings, storedState);
+        return new NumberJumpFilter(node, settings.ServerNumber, storedState);
+    }
+}

@@ -1,0 +1,65 @@
+using Ordo.Primitives;
+
+namespace Ordo.Classics.Core.Primary;
+
+/// <summary>The client requests that wait at one server for their IDs, oldest first.</summary>
+/// <remarks>
+/// Each request has its own request ID, and it is answered only with the ID that was assigned to it. Request IDs start
+/// at the server's random incarnation, so that a late message for an earlier process matches no request of this one.
+/// </remarks>
+internal sealed class PendingRequestTable(NodeSettings settings)
+{
+    public const int MaxRequests = 10_000;
+
+    private static readonly TimeSpan MinTimeout = TimeSpan.FromSeconds(10);
+
+    private readonly SortedDictionary<long, PendingRequest> _requests = [];
+    private readonly TimeSpan _timeout = MinTimeout + (2 * settings.FailureTimeout);
+    private long _lastRequestId = settings.Incarnation;
+
+    public IEnumerable<PendingRequest> All => _requests.Values;
+
+    /// <summary>Adds a request. If too many are waiting, it rejects the request and returns null.</summary>
+    public PendingRequest? Add(Address client, Instant now, Effects<Message> effects)
+    {
+        effects.Print($"Server {settings.ServerNumber} received get_id() request");
+        if (_requests.Count == MaxRequests)
+        {
+            effects.Send(
+                client,
+                new UnavailableResponse($"{MaxRequests} requests are already waiting. Try again later.")
+            );
+            return null;
+        }
+
+        var request = new PendingRequest(++_lastRequestId, client, now + _timeout);
+        _requests.Add(request.Id, request);
+        return request;
+    }
+
+    /// <summary>Responds to a request, unless it has been answered or has expired.</summary>
+    public void Respond(long requestId, Message response, Effects<Message> effects)
+    {
+        if (_requests.Remove(requestId, out var request))
+        {
+            effects.Send(request.Client, response);
+        }
+    }
+
+    /// <summary>Fails the requests that have waited too long.</summary>
+    /// <param name="hint">What the protocol needs in order to issue IDs.</param>
+    public void FailExpired(Instant now, string hint, Effects<Message> effects)
+    {
+        foreach (var request in All.TakeWhile(request => request.ExpiresAt <= now).ToList())
+        {
+            var reason = $"Server {settings.ServerNumber} got no ID within {_timeout.TotalSeconds} seconds. {hint}";
+            Respond(request.Id, new UnavailableResponse(reason), effects);
+        }
+    }
+
+    internal sealed record PendingRequest(long Id, Address Client, Instant ExpiresAt)
+    {
+        /// <summary>When the request was last passed on to be ordered, or null if that is still to do.</summary>
+        public Instant? SentAt { get; set; }
+    }
+}

@@ -1,0 +1,141 @@
+using System.Buffers;
+using System.Buffers.Text;
+using System.IO.Pipelines;
+using System.Text;
+using Microsoft.AspNetCore.Connections;
+using Ordo.Classics.Core.Files;
+using Ordo.Classics.Hosting;
+using Ordo.Systems.Hosting;
+
+namespace Ordo.Classics.Files;
+
+/// <summary>The client port. Each connection carries one command and its response.</summary>
+internal sealed class ClientConnectionHandler(NodeEventLoop<Message> loop, Action<string> print, CancellationToken stop)
+{
+    /// <summary>The length of the longest command in base64, with an optional CR LF.</summary>
+    private const int MaxRequestBytes = (FileCommand.MaxLength / 3 * 4) + 2;
+
+    /// <summary>A long response is encoded and sent in chunks of this many characters.</summary>
+    private const int ResponseChunkLength = 16 * 1024;
+
+    /// <summary>
+    /// How long a client may take to send its whole request, or to receive one chunk of the response.
+    /// </summary>
+    private static readonly TimeSpan ClientTimeout = TimeSpan.FromSeconds(10);
+
+    /// <summary>
+    /// A request has no terminator. It is complete if it is valid base64 and this much silence follows.
+    /// </summary>
+    private static readonly TimeSpan RequestIdleTimeout = TimeSpan.FromMilliseconds(30);
+
+    public async Task ServeAsync(ConnectionContext client)
+    {
+        print($"CLIENT_LISTENER: GOT CONNECTION FROM {client.RemoteEndPoint}");
+        try
+        {
+            if (await ReadRequestAsync(client.Transport.Input) is { } line)
+            {
+                KestrelHost.MarkActive(client);
+                await WriteResponseAsync(client.Transport.Output, await ExecuteAsync(line));
+                await WaitForCloseAsync(client);
+            }
+        }
+        catch (Exception error) when (error is IOException or OperationCanceledException)
+        {
+            client.Abort(); // The client has left or timed out, or the server is stopping.
+        }
+    }
+
+    /// <summary>
+    /// Returns the command line, which is empty if the request is invalid, or null if nothing was sent.
+    /// </summary>
+    private async Task<string?> ReadRequestAsync(PipeReader input)
+    {
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        timeout.CancelAfter(ClientTimeout);
+        string? line = null;
+        while (true)
+        {
+            using var idleTimeout = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token);
+            if (line is not null)
+            {
+                idleTimeout.CancelAfter(RequestIdleTimeout);
+            }
+
+            ReadResult read;
+            try
+            {
+                read = await input.ReadAsync(idleTimeout.Token);
+            }
+            catch (OperationCanceledException)
+                when (idleTimeout.IsCancellationRequested && !timeout.IsCancellationRequested)
+            {
+                return line;
+            }
+
+            var buffer = read.Buffer;
+            var isEmpty = buffer.IsEmpty;
+            var isTooLong = buffer.Length > MaxRequestBytes;
+            var hasEnded = read.IsCompleted || isTooLong || buffer.PositionOf((byte)'\n') is not null;
+            line = isTooLong ? null : Base64Message.Decode(Encoding.ASCII.GetString(buffer))?[0];
+            input.AdvanceTo(hasEnded ? buffer.End : buffer.Start, buffer.End);
+            if (hasEnded)
+            {
+                return isEmpty ? null : line ?? "";
+            }
+        }
+    }
+
+    /// <summary>A short response takes one write, because the original client receives only once.</summary>
+    private async Task WriteResponseAsync(PipeWriter output, string response)
+    {
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        var encoder = Encoding.UTF8.GetEncoder();
+        var bytes = new byte[Encoding.UTF8.GetMaxByteCount(Math.Min(response.Length, ResponseChunkLength)) + 2];
+        var leftoverCount = 0;
+        for (var start = 0; start < response.Length; start += ResponseChunkLength)
+        {
+            var chunk = response.AsSpan(start, Math.Min(response.Length - start, ResponseChunkLength));
+            var isLast = start + chunk.Length == response.Length;
+            var count = leftoverCount + encoder.GetBytes(chunk, bytes.AsSpan(leftoverCount), flush: isLast);
+            var destination = output.GetSpan(Base64.GetMaxEncodedToUtf8Length(count));
+            Base64.EncodeToUtf8(bytes.AsSpan(0, count), destination, out var consumed, out var written, isLast);
+            output.Advance(written);
+
+            // Base64 encodes groups of three bytes. The rest is carried over to the next chunk.
+            leftoverCount = count - consumed;
+            bytes.AsSpan(consumed, leftoverCount).CopyTo(bytes);
+            timeout.CancelAfter(ClientTimeout);
+            await output.FlushAsync(timeout.Token);
+        }
+    }
+
+    private async Task<string> ExecuteAsync(string line)
+    {
+        if (!FileCommand.TryParse(line, out var command))
+        {
+            return $"    SERVER: ERROR: INVALID COMMAND '{line}'\n";
+        }
+
+        print($"MAIN_WORKER: CARRYING OUT TASK: {line}");
+        var response = await loop.RequestAsync(new ClientRequest(command), stop);
+        return ((ClientResponse)response).Text;
+    }
+
+    /// <summary>Waits briefly for the client to close. Closing with unread data could discard the response.</summary>
+    private static async Task WaitForCloseAsync(ConnectionContext client)
+    {
+        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(1));
+        try
+        {
+            while (await client.Transport.Input.ReadAsync(timeout.Token) is { IsCompleted: false } unread)
+            {
+                client.Transport.Input.AdvanceTo(unread.Buffer.End);
+            }
+        }
+        catch (Exception error) when (error is OperationCanceledException or IOException)
+        {
+            // The response has been sent.
+        }
+    }
+}

@@ -1,0 +1,109 @@
+using System.IO.Pipelines;
+using System.Threading.Channels;
+using Microsoft.AspNetCore.Connections;
+using Ordo.Classics.Core;
+using Ordo.Classics.Core.Files;
+using Ordo.Classics.Hosting;
+using Ordo.Systems.Hosting;
+
+namespace Ordo.Classics.Files;
+
+/// <summary>The server-to-server port, which carries the election.</summary>
+/// <remarks>
+/// A connection carries messages in one direction only, from the server that opened it. Each message names its sender.
+/// The election tolerates lost messages, so a message is dropped if it cannot be queued or sent.
+/// </remarks>
+internal sealed class ElectionTransport(
+    IReadOnlyList<FilesServerConfig> peers,
+    NodeEventLoop<Message> loop,
+    CancellationToken stop
+)
+{
+    private const int MaxQueuedMessages = 64;
+
+    /// <summary>The sender closes an unused connection well before the receiver's read timeout.</summary>
+    private static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(1);
+
+    private readonly Dictionary<int, Channel<Message>> _queues = peers.ToDictionary(
+        peer => peer.Number,
+        _ => Channel.CreateBounded<Message>(MaxQueuedMessages)
+    );
+
+    public void Send(int peer, ElectionMessage message) => _queues[peer].Writer.TryWrite(message);
+
+    /// <summary>Sends queued messages in the background until the server stops.</summary>
+    public void StartSending()
+    {
+        foreach (var peer in peers)
+        {
+            _ = SendAllAsync(peer);
+        }
+    }
+
+    /// <summary>Serves an incoming connection. Anything but an election message from a peer closes it.</summary>
+    public async Task ServeAsync(ConnectionContext connection)
+    {
+        try
+        {
+            while (
+                await PeerStream.ReadAsync(connection.Transport.Input, stop) is ElectionMessage message
+                && _queues.ContainsKey(message.Sender.Server)
+            )
+            {
+                KestrelHost.MarkActive(connection);
+                await loop.ReceiveAsync(Address.ForNode(message.Sender.Server), message, stop);
+            }
+        }
+        catch (Exception error) when (PeerStream.IsConnectionError(error))
+        {
+            // A peer opens a new connection when it has something to send.
+        }
+    }
+
+    private async Task SendAllAsync(FilesServerConfig peer)
+    {
+        var queue = _queues[peer.Number].Reader;
+        while (await queue.WaitToReadAsync(stop))
+        {
+            try
+            {
+                await SendUntilIdleAsync(peer, queue);
+            }
+            catch (Exception error) when (PeerStream.IsConnectionError(error))
+            {
+                while (queue.TryRead(out _))
+                {
+                    // These messages would be out of date when the peer returns.
+                }
+
+                await loop.OnDisconnectedAsync(Address.ForNode(peer.Number), stop);
+            }
+        }
+    }
+
+    private async Task SendUntilIdleAsync(FilesServerConfig peer, ChannelReader<Message> queue)
+    {
+        await using var stream = await PeerStream.ConnectAsync(peer.Host, peer.ElectionPort, stop);
+        using var idle = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        var output = PipeWriter.Create(stream);
+
+        // The peer sends nothing on this connection, so the read ends only if the connection does.
+        var closed = stream.ReadAsync(new byte[1], idle.Token).AsTask();
+        while (true)
+        {
+            idle.CancelAfter(IdleTimeout);
+            await PeerStream.WriteQueuedAsync(queue, output, idle.Token);
+            await Task.WhenAny(closed, queue.WaitToReadAsync(idle.Token).AsTask());
+            if (idle.IsCancellationRequested)
+            {
+                return;
+            }
+
+            if (closed.IsCompleted)
+            {
+                await idle.CancelAsync();
+                throw new IOException("The peer closed the connection.", closed.Exception);
+            }
+        }
+    }
+}

@@ -1,0 +1,182 @@
+using System.IO.Pipelines;
+using System.Threading.Channels;
+using Microsoft.AspNetCore.Connections;
+using Ordo.Classics.Core;
+using Ordo.Classics.Core.Files;
+using Ordo.Classics.Hosting;
+using Ordo.Systems.Hosting;
+
+namespace Ordo.Classics.Files;
+
+/// <summary>The leader-to-follower port, which carries Zab. A follower opens a connection for each session.</summary>
+/// <remarks>
+/// Zab needs the messages of a session in order and without gaps. Two servers therefore share at most one connection.
+/// It is closed as soon as a message cannot be queued, and a new one is read only after the previous one has ended.
+/// </remarks>
+internal sealed class ZabTransport(
+    IReadOnlyList<FilesServerConfig> peers,
+    long token,
+    NodeEventLoop<Message> loop,
+    CancellationToken stop
+)
+{
+    /// <summary>A peer that falls this far behind is disconnected. It catches up in its next session.</summary>
+    private const int MaxQueuedMessages = 64 * 1024;
+
+    private readonly Dictionary<int, FilesServerConfig> _peers = peers.ToDictionary(peer => peer.Number);
+    private readonly Dictionary<int, Connection> _connections = [];
+    private readonly Lock _lock = new();
+
+    public void Send(int peer, Message message)
+    {
+        lock (_lock)
+        {
+            if (message is FollowerInfo)
+            {
+                var (outgoing, previous) = ReplaceConnection(peer, isIncoming: false);
+                _ = Task.Run(() => ConnectAsync(_peers[peer], outgoing, previous), CancellationToken.None);
+            }
+
+            if (_connections.TryGetValue(peer, out var connection) && !connection.Queue.Writer.TryWrite(message))
+            {
+                connection.Close();
+            }
+        }
+    }
+
+    /// <summary>Serves an incoming connection, which must start with <c>follower_info</c> from a peer.</summary>
+    /// <remarks>The token is checked here too, because a forged message must not close the real connection.</remarks>
+    public async Task ServeAsync(ConnectionContext incoming)
+    {
+        var (input, output) = (incoming.Transport.Input, incoming.Transport.Output);
+        try
+        {
+            if (
+                await PeerStream.ReadAsync(input, stop) is FollowerInfo info
+                && info.LeaderToken == token
+                && _peers.ContainsKey(info.Sender.Server)
+            )
+            {
+                KestrelHost.MarkActive(incoming);
+                var (connection, previous) = ReplaceConnection(info.Sender.Server, isIncoming: true);
+                await RunConnectionAsync(connection, previous, async cancellation =>
+                {
+                    await loop.ReceiveAsync(connection.Peer, info, cancellation);
+                    await ExchangeAsync<FollowerMessage>(connection, input, output, cancellation);
+                });
+            }
+        }
+        catch (Exception error) when (PeerStream.IsConnectionError(error))
+        {
+            // The connection never belonged to a session.
+        }
+
+        incoming.Abort(); // A graceful close would wait for a peer that may never read.
+    }
+
+    private Task ConnectAsync(FilesServerConfig leader, Connection connection, Task previous) =>
+        RunConnectionAsync(connection, previous, async cancellation =>
+        {
+            await using var stream = await PeerStream.ConnectAsync(leader.Host, leader.LeaderPort, cancellation);
+            var (input, output) = (PipeReader.Create(stream), PipeWriter.Create(stream));
+            await ExchangeAsync<LeaderMessage>(connection, input, output, cancellation);
+        });
+
+    /// <summary>Registers a new connection to a peer. Returns it with a task that ends when the old one has.</summary>
+    private (Connection Connection, Task Previous) ReplaceConnection(int peer, bool isIncoming)
+    {
+        lock (_lock)
+        {
+            if (_connections.Remove(peer, out var previous))
+            {
+                // If this server has started a new session, it must not mistake the end of the old one for its failure.
+                previous.ShouldReportDisconnect = isIncoming;
+                previous.Close();
+            }
+
+            var connection = new Connection(Address.ForNode(peer));
+            _connections[peer] = connection;
+            return (connection, previous?.Completion.Task ?? Task.CompletedTask);
+        }
+    }
+
+    private async Task RunConnectionAsync(Connection connection, Task previous, Func<CancellationToken, Task> exchange)
+    {
+        using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        await previous;
+        var exchangeTask = exchange(cancellation.Token);
+        await Task.WhenAny(exchangeTask, connection.CloseRequested.Task);
+        connection.Close();
+        await cancellation.CancelAsync();
+        try
+        {
+            await exchangeTask;
+        }
+        catch (Exception error) when (PeerStream.IsConnectionError(error))
+        {
+            // The node treats every end of a connection alike.
+        }
+        finally
+        {
+            if (connection.ShouldReportDisconnect)
+            {
+                var reportTask = loop.OnDisconnectedAsync(connection.Peer, stop).AsTask();
+                await reportTask.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // The server may be stopping.
+            }
+
+            connection.Completion.SetResult();
+        }
+    }
+
+    /// <summary>Reads and writes until the connection fails or a message of the wrong kind arrives.</summary>
+    private async Task ExchangeAsync<TIncoming>(
+        Connection connection,
+        PipeReader input,
+        PipeWriter output,
+        CancellationToken cancellation
+    )
+        where TIncoming : Message
+    {
+        Task[] loops = [ReceiveAllAsync(), SendAllAsync()];
+        await Task.WhenAny(loops);
+        connection.Close();
+        await Task.WhenAll(loops);
+
+        async Task ReceiveAllAsync()
+        {
+            while (await PeerStream.ReadAsync(input, cancellation) is TIncoming message and not FollowerInfo)
+            {
+                await loop.ReceiveAsync(connection.Peer, message, cancellation);
+            }
+        }
+
+        async Task SendAllAsync()
+        {
+            while (await connection.Queue.Reader.WaitToReadAsync(cancellation))
+            {
+                await PeerStream.WriteQueuedAsync(connection.Queue.Reader, output, cancellation);
+            }
+        }
+    }
+
+    private sealed class Connection(Address peer)
+    {
+        public Address Peer => peer;
+        public Channel<Message> Queue { get; } = Channel.CreateBounded<Message>(MaxQueuedMessages);
+
+        /// <summary>Completes when the connection is to be closed.</summary>
+        public TaskCompletionSource CloseRequested { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        /// <summary>Completes when the connection has posted its last input to the node.</summary>
+        public TaskCompletionSource Completion { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public bool ShouldReportDisconnect { get; set; } = true;
+
+        /// <summary>The queue accepts nothing afterward, so no message can follow one that was dropped.</summary>
+        public void Close()
+        {
+            Queue.Writer.TryComplete();
+            CloseRequested.TrySetResult();
+        }
+    }
+}

@@ -1,0 +1,23 @@
+using Ordo.CommandLine;
+using Ordo.Systems.Hosting;
+
+namespace Ordo.Classics.Hosting;
+
+/// <summary>Checks at start that the limit of open files allows the connections between the servers.</summary>
+internal static class FileDescriptorLimit
+{
+    /// <param name="connectionCount">How many incoming connections, and as many outgoing ones, the process needs.</param>
+    /// <param name="serverCount">The number of servers, for the error message.</param>
+    /// <exception cref="CommandException">The limit is too low.</exception>
+    public static void EnsureSufficient(int connectionCount, int serverCount)
+    {
+        if (ConnectionTable.Shared.Capacity < connectionCount)
+        {
+            throw new CommandException(
+                $"The limit of open files is too low for {serverCount} servers. "
+                    + $"Raise it with 'ulimit -n {ConnectionTable.GetRequiredFileDescriptors(connectionCount)}', "
+                    + "or use fewer servers."
+            );
+        }
+    }
+}

@@ -1,0 +1,139 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using System.Threading.Channels;
+using Ordo.Classics.Core;
+using Ordo.CommandLine;
+using Ordo.Primitives;
+using Ordo.Storage;
+
+namespace Ordo.Classics.Hosting;
+
+/// <summary>The event loop that owns one node. Network code posts its inputs and sends its outputs.</summary>
+/// <remarks>
+/// The loop handles all waiting inputs as one batch, so that one flush covers all of them (group commit).
+/// </remarks>
+/// <param name="node">The state machine.</param>
+/// <param name="journal">Stores the node's records.</param>
+/// <param name="send">Handles a message for a node or the host. It runs on the loop and must not block.</param>
+/// <param name="print">Prints a console line. It runs on the loop and must not block.</param>
+internal sealed class NodeEventLoop<TMessage>(
+    INode<TMessage> node,
+    Journal journal,
+    Action<Address, TMessage> send,
+    Action<string> print
+)
+{
+    private const int MaxQueuedInputs = 4096;
+
+    /// <summary>A timer cannot be set arbitrarily far ahead. Waking early is harmless.</summary>
+    private static readonly TimeSpan MaxTimerDelay = TimeSpan.FromHours(1);
+
+    private readonly Channel<Action<Instant>> _inputs = Channel.CreateBounded<Action<Instant>>(
+        new BoundedChannelOptions(MaxQueuedInputs) { SingleReader = true }
+    );
+    private readonly Effects<TMessage> _effects = new();
+    private readonly long _startedAt = Stopwatch.GetTimestamp();
+
+    /// <summary>There is at most one entry per connection, and the listeners limit the connections.</summary>
+    private readonly ConcurrentDictionary<Address, TaskCompletionSource<TMessage>> _pendingRequests = new();
+    private long _requestCount;
+    private Instant _timerDueAt = Instant.DistantFuture;
+
+    private Instant Now => default(Instant) + Stopwatch.GetElapsedTime(_startedAt);
+
+    /// <summary>Posts a message to the node. It waits while the queue is full.</summary>
+    public ValueTask ReceiveAsync(Address from, TMessage message, CancellationToken cancellation) =>
+        _inputs.Writer.WriteAsync(now => node.Receive(from, message, now, _effects), cancellation);
+
+    /// <summary>Posts a client's request to the node, and returns the node's response.</summary>
+    /// <remarks>Cancellation only ends the wait. The request may still take effect.</remarks>
+    public async Task<TMessage> RequestAsync(TMessage request, CancellationToken cancellation)
+    {
+        var client = Address.ForClient(Interlocked.Increment(ref _requestCount));
+        var response = new TaskCompletionSource<TMessage>(TaskCreationOptions.RunContinuationsAsynchronously);
+        _pendingRequests[client] = response;
+        try
+        {
+            await ReceiveAsync(client, request, cancellation);
+            return await response.Task.WaitAsync(cancellation);
+        }
+        finally
+        {
+            _pendingRequests.TryRemove(client, out _);
+        }
+    }
+
+    /// <summary>Reports a connection that broke or could not be opened. It waits while the queue is full.</summary>
+    public ValueTask OnDisconnectedAsync(Address peer, CancellationToken cancellation) =>
+        _inputs.Writer.WriteAsync(now => node.OnDisconnected(peer, now, _effects), cancellation);
+
+    /// <summary>Runs the node until it is canceled.</summary>
+    /// <exception cref="CommandException">The node's records could not be written.</exception>
+    public async Task RunAsync(CancellationToken stop)
+    {
+        // If the queue is full, the wake-up is not needed: every batch ends with a look at the node's timeout.
+        await using var timer = new Timer(_ => _inputs.Writer.TryWrite(_ => _timerDueAt = Instant.DistantFuture));
+        node.Start(Now, _effects);
+        while (true)
+        {
+            if (node.NextTickAt <= Now)
+            {
+                node.Tick(Now, _effects);
+            }
+
+            ApplyEffects();
+            SetTimer(timer);
+            await _inputs.Reader.WaitToReadAsync(stop);
+            for (var count = 0; count < MaxQueuedInputs && _inputs.Reader.TryRead(out var input); count++)
+            {
+                input(Now);
+            }
+        }
+    }
+
+    private void ApplyEffects()
+    {
+        if (_effects.Records.Count > 0 || _effects.ReplacesRecords)
+        {
+            try
+            {
+                journal.Write(_effects.Records, _effects.ReplacesRecords);
+            }
+            catch (Exception error) when (error is IOException or WalFailedException)
+            {
+                throw new CommandException($"The server stops, because it cannot write its state: {error.Message}");
+            }
+        }
+
+        foreach (var line in _effects.ConsoleLines)
+        {
+            print(line);
+        }
+
+        foreach (var (to, message) in _effects.Messages)
+        {
+            if (!to.IsClient || to == Address.Host)
+            {
+                send(to, message);
+            }
+            else if (_pendingRequests.TryRemove(to, out var response))
+            {
+                response.SetResult(message);
+            }
+        }
+
+        _effects.Clear();
+    }
+
+    private void SetTimer(Timer timer)
+    {
+        var now = Now;
+        var dueAt = Instant.Min(node.NextTickAt, now + MaxTimerDelay);
+        if (dueAt < _timerDueAt || _timerDueAt <= now)
+        {
+            _timerDueAt = dueAt;
+            var milliseconds = Math.Ceiling((Instant.Max(dueAt, now) - now).TotalMilliseconds);
+            timer.Change(TimeSpan.FromMilliseconds(milliseconds), Timeout.InfiniteTimeSpan);
+        }
+    }
+}

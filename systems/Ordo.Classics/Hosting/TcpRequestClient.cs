@@ -1,0 +1,41 @@
+using System.Net.Sockets;
+using System.Text;
+using Ordo.CommandLine;
+
+namespace Ordo.Classics.Hosting;
+
+/// <summary>The client side of protocols that use one TCP connection per request.</summary>
+internal static class TcpRequestClient
+{
+    /// <summary>Sends a request over a new connection, and returns everything that the server responds.</summary>
+    /// <param name="server">The address of the server.</param>
+    /// <param name="request">The request, in ASCII.</param>
+    /// <param name="unreachableMessage">The error message for a server that cannot be reached.</param>
+    /// <returns>The response, which is empty if the server accepts the connection and then resets it.</returns>
+    /// <exception cref="CommandException">The server cannot be reached.</exception>
+    public static async Task<string> SendAsync(HostAndPort server, string request, string unreachableMessage)
+    {
+        using var connection = new TcpClient();
+        try
+        {
+            await connection.ConnectAsync(server.Host, server.Port);
+        }
+        catch (SocketException)
+        {
+            throw new CommandException(unreachableMessage);
+        }
+
+        try
+        {
+            await using var stream = connection.GetStream();
+            await stream.WriteAsync(Encoding.ASCII.GetBytes(request));
+            connection.Client.Shutdown(SocketShutdown.Send); // This marks the end of the request.
+            using var response = new StreamReader(stream, Encoding.ASCII);
+            return await response.ReadToEndAsync();
+        }
+        catch (Exception error) when (error is SocketException or IOException)
+        {
+            return "";
+        }
+    }
+}

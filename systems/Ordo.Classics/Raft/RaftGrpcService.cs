@@ -1,0 +1,82 @@
+using Grpc.Core;
+using Ordo.Classics.Raft.Wire;
+
+namespace Ordo.Classics.Raft;
+
+/// <summary>What servers and clients of the task call.</summary>
+internal sealed class RaftGrpcService(RaftLabServer server) : RaftService.RaftServiceBase
+{
+    public override Task<RequestVoteResponse> RequestVote(RequestVoteRequest request, ServerCallContext context) =>
+        Task.FromResult(server.RunStep((node, now) => node.HandleRequestVote(request, now)));
+
+    public override Task<AppendEntriesResponse> AppendEntries(
+        AppendEntriesRequest request,
+        ServerCallContext context
+    ) => Task.FromResult(server.RunStep((node, now) => node.HandleAppendEntries(request, now)));
+
+    public override Task<GetLeaderResponse> GetLeader(GetLeaderRequest request, ServerCallContext context) =>
+        Task.FromResult(ToResponse(server.GetLeader()));
+
+    public override Task<SuspendResponse> Suspend(SuspendRequest request, ServerCallContext context)
+    {
+        server.Suspend(request.Period);
+        return Task.FromResult(new SuspendResponse());
+    }
+
+    public override Task<SetValResponse> SetVal(SetValRequest request, ServerCallContext context) =>
+        server.SetValueAsync(request);
+
+    public override Task<GetValResponse> GetVal(GetValRequest request, ServerCallContext context) =>
+        Task.FromResult(server.GetValue(request));
+
+    public static GetLeaderResponse ToResponse(RaftServerConfig? leader) =>
+        new() { LeaderId = leader?.Id ?? -1, Address = leader?.Address.ToString() ?? "" };
+}
+
+/// <summary>The same for the clients of DamirNabiull.</summary>
+internal sealed class ClientGrpcService(RaftLabServer server) : ClientService.ClientServiceBase
+{
+    public override Task<ConnectResponse> Connect(EmptyMessage request, ServerCallContext context) =>
+        Task.FromResult(server.RunStep((node, _) => new ConnectResponse { Term = node.Term, Id = server.Self.Id }));
+
+    public override Task<GetLeaderResponse> GetLeader(EmptyMessage request, ServerCallContext context) =>
+        Task.FromResult(RaftGrpcService.ToResponse(server.GetLeader()));
+
+    public override Task<EmptyMessage> Suspend(SuspendWholeRequest request, ServerCallContext context)
+    {
+        server.Suspend(request.Value);
+        return Task.FromResult(new EmptyMessage());
+    }
+
+    public override Task<SetValResponse> SetVal(SetValRequest request, ServerCallContext context) =>
+        server.SetValueAsync(request);
+
+    public override Task<GetValResponse> GetVal(GetValRequest request, ServerCallContext context) =>
+        Task.FromResult(server.GetValue(request));
+}
+
+/// <summary>The same for the clients of ummagumm-a.</summary>
+internal sealed class SnakeCaseClientGrpcService(RaftLabServer server) : Wire.Raft.RaftBase
+{
+    public override Task<GetLeaderAnswer> get_leader(EmptyMessage request, ServerCallContext context) =>
+        Task.FromResult(
+            server.GetLeader() is { } leader
+                ? new GetLeaderAnswer
+                {
+                    Leader = new GetLeaderPosAnswer { LeaderId = (uint)leader.Id, LeaderAddress = $"{leader.Address}" },
+                }
+                : new GetLeaderAnswer { EmptyMessage = new EmptyMessage() }
+        );
+
+    public override Task<EmptyMessage> suspend(SuspendRequest request, ServerCallContext context)
+    {
+        server.Suspend(request.Period);
+        return Task.FromResult(new EmptyMessage());
+    }
+
+    public override Task<SetValResponse> setval(SetValRequest request, ServerCallContext context) =>
+        server.SetValueAsync(request);
+
+    public override Task<GetValResponse> getval(GetValRequest request, ServerCallContext context) =>
+        Task.FromResult(server.GetValue(request));
+}

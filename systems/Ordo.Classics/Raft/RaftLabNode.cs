@@ -1,0 +1,286 @@
+using Ordo.Classics.Raft.Wire;
+using Ordo.Primitives;
+using Ordo.Raft;
+
+namespace Ordo.Classics.Raft;
+
+/// <summary>
+/// One server of the Raft lab, without network or clock. It adapts <see cref="RaftMachine"/> to the lab's calls and
+/// applies committed entries to a key-value map.
+/// </summary>
+/// <remarks>
+/// There is no disk, so every write counts as flushed at once. <see cref="RaftMachine"/> trusts its peers and stops on
+/// a message that Raft cannot produce. Here anyone can call, and foreign servers deviate from Raft, so each request is
+/// validated first.
+/// </remarks>
+internal sealed class RaftLabNode
+{
+    /// <summary>
+    /// How far a request may raise the term. Terms have 32 bits on the wire, so one absurd value could otherwise use
+    /// them all up. A server that really is further behind learns the term from the responses to its own requests.
+    /// </summary>
+    private const int MaxTermIncrease = 1_000_000;
+
+    private static readonly TimeSpan ElectionTimeoutMin = TimeSpan.FromMilliseconds(150);
+    private static readonly TimeSpan ElectionTimeoutMax = TimeSpan.FromMilliseconds(300);
+
+    private readonly RaftConfig _config;
+    private readonly MemberId _self;
+    private readonly RaftMachine _raft;
+    private readonly SeededRandom _random;
+    private readonly StateChangePrinter _statePrinter;
+    private readonly Action<string> _warn;
+    private readonly Dictionary<string, string> _values = [];
+    private readonly Dictionary<LogIndex, (Term Term, TaskCompletionSource<bool> Completion)> _pendingWrites = [];
+    private List<PeerCall> _outgoingCalls = [];
+    private MemberId _votedFor;
+    private bool _hasWarnedOfConflict;
+
+    // In the paper, a candidate whose timer expires starts the next election at once. In the lab, it first becomes a
+    // follower for one more timeout. RaftMachine stays a candidate meanwhile, but gets neither ticks nor late votes.
+    private Term? _lostElectionTerm;
+    private Instant _nextElectionNotBefore = Instant.DistantPast;
+
+    /// <param name="print">Receives the lab's console lines.</param>
+    /// <param name="warn">Receives warnings, which are not among those lines.</param>
+    public RaftLabNode(
+        RaftConfig config,
+        MemberId self,
+        Action<string> print,
+        Action<string> warn,
+        ulong seed,
+        Instant now
+    )
+    {
+        _config = config;
+        _self = self;
+        _statePrinter = new StateChangePrinter(print);
+        _warn = warn;
+        _random = new SeededRandom(seed);
+        _raft = new RaftMachine(CreateOptions(config, self), RaftRecoveredState.Empty, _random.NextUInt64(), now);
+        EndStep();
+    }
+
+    public Instant NextTickAt => Instant.Max(_raft.NextTickAt, _nextElectionNotBefore);
+
+    public int Term => (int)_raft.Term.Value;
+
+    /// <summary>
+    /// Who leads as far as known here, maybe this server; <see cref="MemberId.None"/> while nobody does.
+    /// </summary>
+    public MemberId Leader => _raft.Leader;
+
+    /// <summary>
+    /// The leader, or while one is elected whom this server voted for; null when that is nobody else.
+    /// </summary>
+    public RaftServerConfig? ReportedLeader =>
+        !Leader.IsNone ? _config[Leader]
+        : !_votedFor.IsNone && _votedFor != _self ? _config[_votedFor]
+        : null;
+
+    /// <summary>What is committed and applied here.</summary>
+    public IReadOnlyDictionary<string, string> Values => _values;
+
+    private bool HasLostElection => _raft.Role == RaftRole.Candidate && _raft.Term == _lostElectionTerm;
+
+    private RaftRole Role => HasLostElection ? RaftRole.Follower : _raft.Role;
+
+    public void Tick(Instant now)
+    {
+        if (now < NextTickAt)
+        {
+            return;
+        }
+
+        if (Role == RaftRole.Candidate)
+        {
+            _lostElectionTerm = _raft.Term;
+            _nextElectionNotBefore = now + _random.NextInRange(ElectionTimeoutMin, ElectionTimeoutMax);
+        }
+        else
+        {
+            _raft.Tick(now);
+        }
+
+        EndStep();
+    }
+
+    public RequestVoteResponse HandleRequestVote(RequestVoteRequest request, Instant now)
+    {
+        var candidate = _config.FindMemberId(request.CandidateId);
+        var granted =
+            IsValidSenderAndTerm(candidate, request.CandidateTerm)
+            && Receive(candidate, RaftMessageMapper.ToVoteRequest(request), now) is VoteReply { Granted: true };
+        return new RequestVoteResponse { Term = Term, Result = granted };
+    }
+
+    public AppendEntriesResponse HandleAppendEntries(AppendEntriesRequest request, Instant now)
+    {
+        var accepted = TryAppend(request, now);
+        return new AppendEntriesResponse { Term = Term, Success = accepted };
+    }
+
+    /// <summary>Passes a message to the state machine, and returns its response if there is one.</summary>
+    public RaftMessage? Receive(MemberId from, RaftMessage message, Instant now)
+    {
+        if (HasLostElection && message is VoteReply && message.Term == _raft.Term)
+        {
+            return null;
+        }
+
+        _raft.Receive(from, message, now);
+        return EndStep();
+    }
+
+    /// <summary>
+    /// Sets a value; only a leader can. The task tells once it is committed, or another entry is in its place.
+    /// </summary>
+    public Task<bool> SetValueAsync(string key, string value)
+    {
+        if (!_raft.TryPropose(_self, RaftMessageMapper.EncodeSetCommand(key, value)))
+        {
+            return Task.FromResult(false);
+        }
+
+        var completion = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
+        _pendingWrites[_raft.LastIndex] = (_raft.Term, completion);
+        EndStep();
+        return completion.Task;
+    }
+
+    /// <summary>The calls to be made since the last time.</summary>
+    public IReadOnlyList<PeerCall> DrainOutgoingCalls()
+    {
+        var calls = _outgoingCalls;
+        _outgoingCalls = [];
+        return calls;
+    }
+
+    private bool TryAppend(AppendEntriesRequest request, Instant now)
+    {
+        var leader = _config.FindMemberId(request.LeaderId);
+        if (!IsValidSenderAndTerm(leader, request.LeaderTerm) || IsSecondLeader(leader, request.LeaderTerm))
+        {
+            return false;
+        }
+
+        var append = RaftMessageMapper.ToAppendRequest(request);
+        if (RaftMessageMapper.HasValidEntries(request))
+        {
+            if (!ConflictsWithCommitted(append))
+            {
+                return Receive(leader, append, now) is AppendAccepted;
+            }
+
+            WarnOfConflict(request.LeaderId);
+        }
+
+        // The entries are rejected, but the request still counts as a heartbeat. Otherwise this server would time out
+        // and depose the leader again and again.
+        Receive(leader, new Heartbeat(append.Term, LeaderCommit: default, Round: 0), now);
+        return false;
+    }
+
+    /// <summary>Checks that the sender is a configured server and the term is neither stale nor absurd.</summary>
+    private bool IsValidSenderAndTerm(MemberId sender, int term) =>
+        !sender.IsNone && term >= Math.Max(Term, 1) && term - Term <= MaxTermIncrease;
+
+    /// <summary>A term can have a second leader only if a server restarted and then voted again in that term.</summary>
+    private bool IsSecondLeader(MemberId sender, int term) => term == Term && !Leader.IsNone && Leader != sender;
+
+    /// <summary>
+    /// Checks whether the leader has another entry in the place of one that is committed here. This happens when it was
+    /// elected by servers that restarted empty, or that acknowledged entries without storing them.
+    /// </summary>
+    private bool ConflictsWithCommitted(AppendRequest append)
+    {
+        return Conflicts(append.PrevLogIndex, append.PrevLogTerm)
+            || append.Entries.ToArray().Any(entry => Conflicts(entry.Index, entry.Term));
+
+        bool Conflicts(LogIndex index, Term term) => index <= _raft.CommitIndex && _raft.TermAt(index) != term;
+    }
+
+    private void WarnOfConflict(int leaderId)
+    {
+        if (!_hasWarnedOfConflict)
+        {
+            _hasWarnedOfConflict = true;
+            _warn(
+                $"The log of leader {leaderId} conflicts with entries that are committed here, so this server rejects "
+                    + "it and keeps its own values. Restart this server to discard them."
+            );
+        }
+    }
+
+    /// <summary>
+    /// The lab has no pre-vote and no conflict hints, and its leader keeps its role without a quorum. It has no no-op
+    /// entries either, and its vote rule rejects some logs that Raft accepts, so a no-op is appended only when needed.
+    /// </summary>
+    private static RaftOptions CreateOptions(RaftConfig config, MemberId self) =>
+        new()
+        {
+            Self = self,
+            Voters = config.Members,
+            ElectionTimeoutMin = ElectionTimeoutMin,
+            ElectionTimeoutMax = ElectionTimeoutMax,
+            HeartbeatInterval = TimeSpan.FromMilliseconds(50),
+            FastElectionStagger = TimeSpan.Zero,
+            PreVote = false,
+            CheckQuorum = false,
+            UseConflictHints = false,
+            AllowFollowerLogLoss = true,
+            SkipNoOpWhenCommitted = true,
+            MaxInflightAppends = 1,
+        };
+
+    /// <summary>Has everything done that the machine wants; gives its answer to whoever asked in this turn.</summary>
+    private RaftMessage? EndStep()
+    {
+        RaftMessage? response = null;
+        PersistBatch? batch;
+        do
+        {
+            var effects = _raft.CollectEffects(diskIdle: true);
+            foreach (var (to, message) in effects.Messages)
+            {
+                if (message is VoteReply or AppendAccepted or AppendRejected)
+                {
+                    response = (RaftMessage)message;
+                }
+                else if (
+                    RaftMessageMapper.ToPeerCall(to, message, _config[_self].Id, index =>
+                        _raft.TermAt(index) ?? default
+                    ) is
+                    { } call
+                )
+                {
+                    _outgoingCalls.Add(call);
+                }
+            }
+
+            effects.CommittedEntries.ForEach(Apply);
+            batch = effects.BatchToPersist;
+            _votedFor = batch?.VotedFor ?? _votedFor;
+            _statePrinter.PrintChanges(Role, _raft.Term, _votedFor.IsNone ? null : _config[_votedFor].Id);
+            _raft.ClearEffects();
+            if (batch is not null)
+            {
+                _raft.OnPersisted(batch.PersistId);
+            }
+        } while (batch is not null);
+        return response;
+    }
+
+    private void Apply(Ordo.Raft.RaftEntry entry)
+    {
+        if (RaftMessageMapper.DecodeSetCommand(entry) is var (key, value))
+        {
+            _values[key] = value;
+        }
+
+        if (_pendingWrites.Remove(entry.Index, out var write))
+        {
+            write.Completion.SetResult(write.Term == entry.Term);
+        }
+    }
+}

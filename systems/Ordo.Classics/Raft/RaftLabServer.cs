@@ -1,0 +1,279 @@
+using System.Diagnostics;
+using Grpc.Core;
+using Grpc.Net.Client;
+using Ordo.Classics.Raft.Wire;
+using Ordo.CommandLine;
+using Ordo.Primitives;
+using Ordo.Raft;
+using Ordo.Systems.Hosting;
+
+namespace Ordo.Classics.Raft;
+
+/// <summary>
+/// A server with its port: a lock owns the machine, a timer wakes it, and the calls to others run beside it.
+/// </summary>
+internal sealed class RaftLabServer : IAsyncDisposable
+{
+    /// <summary>Some elections: a later answer is of no use.</summary>
+    private static readonly TimeSpan PeerTimeout = TimeSpan.FromSeconds(1);
+
+    private static readonly TimeSpan WriteTimeout = TimeSpan.FromSeconds(5);
+
+    private const int MaxMessageBytes = 4 * 1024 * 1024;
+
+    /// <summary>The longest key with its value: in UTF-8 it fits a message.</summary>
+    private const int MaxKeyValueLength = 1024 * 1024;
+
+    private const float MaxSuspendSeconds = 24 * 60 * 60;
+
+    private readonly RaftConfig _config;
+    private readonly MemberId _self;
+    private readonly Action<string> _print;
+    private readonly KestrelHost _host = new();
+    private readonly List<GrpcChannel> _channels;
+    private readonly TaskCompletionSource _stopped = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly Lock _lock = new();
+    private readonly Timer _timer;
+    private readonly long _startTimestamp = Stopwatch.GetTimestamp();
+
+    // The machine's clock stands still while the server is suspended: it is behind the real one by all these times.
+    private TimeSpan _totalSuspendedTime;
+    private TimeSpan _suspendedUntil;
+    private RaftLabNode? _node; // While the port listens.
+
+    public RaftLabServer(RaftConfig config, MemberId self, Action<string> print)
+    {
+        (_config, _self, _print) = (config, self, print);
+        _timer = new Timer(_ => OnTimer());
+        _channels = [.. config.Members.Select(member => GrpcChannelFactory.Create(config[member].Address.ToUri()))];
+        var address = config[self].Address;
+        _host.ListenGrpc(KestrelHost.ResolveEndPoint(address), $"{address}");
+        _host.AddGrpcService(new RaftGrpcService(this), MaxMessageBytes);
+        _host.AddGrpcService(new ClientGrpcService(this), MaxMessageBytes);
+        _host.AddGrpcService(new SnakeCaseClientGrpcService(this), MaxMessageBytes);
+    }
+
+    public RaftServerConfig Self => _config[_self];
+
+    private TimeSpan Elapsed => Stopwatch.GetElapsedTime(_startTimestamp);
+
+    private Instant Now => default(Instant) + (Elapsed - _totalSuspendedTime);
+
+    /// <summary>Serves until told to stop.</summary>
+    /// <exception cref="CommandException">
+    /// The port cannot be listened on, or a Raft invariant is broken.
+    /// </exception>
+    public async Task RunAsync(CancellationToken stop)
+    {
+        await _host.StartAsync(stop);
+
+        // The first call of a process takes as long as some elections: it is one to itself, refused while there is no
+        // machine.
+        await CallPeerAsync(
+            RaftMessageMapper.ToPeerCall(
+                _self,
+                new VoteRequest(default, default, default, IsLeadershipTransfer: false),
+                Self.Id,
+                _ => default
+            )!
+        );
+        lock (_lock)
+        {
+            _print($"The server starts at {Self.Address}");
+            _node = new RaftLabNode(
+                _config,
+                _self,
+                _print,
+                StandardError.WriteLine,
+                (ulong)Random.Shared.NextInt64(),
+                Now
+            );
+            SetTimer();
+        }
+
+        using var stopping = stop.Register(() => _stopped.TrySetResult());
+        await _stopped.Task;
+    }
+
+    /// <summary>Has a turn of the machine, and makes the calls that come of it.</summary>
+    /// <exception cref="RpcException">The server is suspended.</exception>
+    public T RunStep<T>(Func<RaftLabNode, Instant, T> step)
+    {
+        T result;
+        IReadOnlyList<PeerCall> calls;
+        lock (_lock)
+        {
+            if (_node is null || Elapsed < _suspendedUntil)
+            {
+                SetTimer(); // It may have rung a little early.
+                throw new RpcException(
+                    new Status(StatusCode.Unavailable, "The server is currently suspended. Try again later.")
+                );
+            }
+
+            try
+            {
+                result = step(_node, Now);
+            }
+            catch (RaftInvariantException failure)
+            {
+                _node = null;
+                _stopped.TrySetException(
+                    new CommandException($"A Raft invariant is broken: {failure.Message} Restart all servers.")
+                );
+                throw new RpcException(new Status(StatusCode.Unavailable, "The server ends."));
+            }
+
+            calls = _node.DrainOutgoingCalls();
+            SetTimer();
+        }
+
+        foreach (var call in calls)
+        {
+            _ = CallPeerAsync(call);
+        }
+
+        return result;
+    }
+
+    /// <summary>Tells who leads, on the console too.</summary>
+    public RaftServerConfig? GetLeader() =>
+        RunStep(
+            (node, _) =>
+            {
+                _print("Command from client: getleader");
+                _print($"{node.ReportedLeader?.ToString() ?? "None"}");
+                return node.ReportedLeader;
+            }
+        );
+
+    /// <summary>Hears and says nothing for a while, in which no time passes for the machine.</summary>
+    public void Suspend(float seconds) =>
+        RunStep(
+            (_, _) =>
+            {
+                if (seconds is not (>= 0 and <= MaxSuspendSeconds))
+                {
+                    throw new RpcException(
+                        new Status(StatusCode.InvalidArgument, $"A server sleeps for 0 to {MaxSuspendSeconds} seconds.")
+                    );
+                }
+
+                _print($"Command from client: suspend {seconds}");
+                _print($"Sleeping for {seconds} seconds");
+                var period = TimeSpan.FromSeconds(seconds);
+                (_totalSuspendedTime, _suspendedUntil) = (_totalSuspendedTime + period, Elapsed + period);
+                return seconds;
+            }
+        );
+
+    /// <summary>
+    /// Sets a value through the leader; false when it is not committed within the time for it, though it may be later.
+    /// </summary>
+    public async Task<SetValResponse> SetValueAsync(SetValRequest request)
+    {
+        if (request.Key == RaftMessageMapper.NoOpKey)
+        {
+            throw new RpcException(new Status(StatusCode.InvalidArgument, "The key must not be empty."));
+        }
+
+        if (request.Key.Length + request.Value.Length > MaxKeyValueLength)
+        {
+            throw new RpcException(
+                new Status(
+                    StatusCode.InvalidArgument,
+                    $"A key has at most {MaxKeyValueLength} characters with its value."
+                )
+            );
+        }
+
+        var (leader, commitTask) = RunStep((node, _) => (node.Leader, node.SetValueAsync(request.Key, request.Value)));
+        try
+        {
+            return leader.IsNone || leader == _self
+                ? new SetValResponse { Success = await commitTask.WaitAsync(WriteTimeout) }
+                : await ForwardAsync(leader, request);
+        }
+        catch (Exception failure) when (failure is TimeoutException or RpcException)
+        {
+            return new SetValResponse();
+        }
+    }
+
+    /// <summary>What is committed here.</summary>
+    public GetValResponse GetValue(GetValRequest request) =>
+        RunStep(
+            (node, _) =>
+                node.Values.TryGetValue(request.Key, out var value)
+                    ? new GetValResponse { Success = true, Value = value }
+                    : new GetValResponse { Value = "None" }
+        );
+
+    public async ValueTask DisposeAsync()
+    {
+        lock (_lock)
+        {
+            _node = null; // From here on nothing is told, asked or answered.
+        }
+
+        await _timer.DisposeAsync();
+        await _host.DisposeAsync();
+        _channels.ForEach(channel => channel.Dispose());
+    }
+
+    private RaftService.RaftServiceClient CreatePeerClient(MemberId server) => new(_channels[server.Value - 1]);
+
+    /// <summary>Forwards a write on <c>ClientService</c>, because a foreign leader accepts it only there.</summary>
+    private async Task<SetValResponse> ForwardAsync(MemberId leader, SetValRequest request)
+    {
+        var client = new ClientService.ClientServiceClient(_channels[leader.Value - 1]);
+        return await client.SetValAsync(request, deadline: DateTime.UtcNow + WriteTimeout);
+    }
+
+    private void SetTimer()
+    {
+        if (_node is not null)
+        {
+            _timer.Change(
+                TimeSpan.FromMilliseconds(Math.Max(0, Math.Ceiling((_node.NextTickAt - Now).TotalMilliseconds))),
+                Timeout.InfiniteTimeSpan
+            );
+        }
+    }
+
+    private void OnTimer()
+    {
+        try
+        {
+            RunStep(
+                (node, now) =>
+                {
+                    node.Tick(now);
+                    return now;
+                }
+            );
+        }
+        catch (RpcException)
+        {
+            // It is suspended, or ends.
+        }
+    }
+
+    private async Task CallPeerAsync(PeerCall call)
+    {
+        try
+        {
+            var (client, deadline) = (CreatePeerClient(call.To), DateTime.UtcNow + PeerTimeout);
+            var response = call.Request is RequestVoteRequest vote
+                ? call.ToRaftMessage(await client.RequestVoteAsync(vote, deadline: deadline))
+                : call.ToRaftMessage(
+                    await client.AppendEntriesAsync((AppendEntriesRequest)call.Request, deadline: deadline)
+                );
+            RunStep((node, now) => node.Receive(call.To, response, now));
+        }
+        catch (RpcException)
+        {
+            // One of the two is suspended, or the other is dead or slow: the next heartbeat or election asks again.
+        }
+    }
+}

@@ -1,0 +1,154 @@
+using Google.Protobuf;
+using Ordo.Classics.Raft.Wire;
+using Ordo.Primitives;
+using Ordo.Raft;
+
+namespace Ordo.Classics.Raft;
+
+/// <summary>Translates between the messages of the Raft state machine and the lab's gRPC requests.</summary>
+/// <remarks>
+/// A command is stored as a serialized <see cref="Wire.Entry"/> without index and term, so that a command of a foreign
+/// leader is passed on unchanged.
+/// </remarks>
+internal static class RaftMessageMapper
+{
+    /// <summary>
+    /// The key of a no-op, which clients cannot set. A no-op needs a key and a value, because a foreign server unpacks
+    /// every command into these two and fails on an empty one.
+    /// </summary>
+    public const string NoOpKey = "";
+
+    public static byte[] EncodeSetCommand(string key, string value) =>
+        new Wire.Entry { Command = { key, value } }.ToByteArray();
+
+    /// <summary>Returns the key and value that an entry sets, or null for a no-op.</summary>
+    public static (string Key, string Value)? DecodeSetCommand(Ordo.Raft.RaftEntry entry) =>
+        Wire.Entry.Parser.ParseFrom(entry.Command.Span).Command is [not NoOpKey and var key, var value]
+            ? (key, value)
+            : null;
+
+    /// <summary>
+    /// Checks that the entries directly follow the previous index, and that their terms are positive, never decrease
+    /// and do not exceed the leader's. An entry in another field layout fails this check, because its term reads as 0.
+    /// </summary>
+    public static bool HasValidEntries(AppendEntriesRequest request)
+    {
+        long index = ClampToZero(request.PrevLogIndex);
+        var minTerm = index == 0 ? 1 : Math.Max(request.PrevLogTerm, 1);
+        foreach (var entry in request.Entries)
+        {
+            index++;
+            if (entry.Index != index || entry.Term < minTerm || entry.Term > request.LeaderTerm)
+            {
+                return false;
+            }
+
+            minTerm = entry.Term;
+        }
+
+        return true;
+    }
+
+    public static VoteRequest ToVoteRequest(RequestVoteRequest request) =>
+        new(
+            new(request.CandidateTerm),
+            new(ClampToZero(request.LastLogIndex)),
+            new(ClampToZero(request.LastLogTerm)),
+            IsLeadershipTransfer: false
+        );
+
+    public static AppendRequest ToAppendRequest(AppendEntriesRequest request)
+    {
+        var prevLogIndex = new LogIndex(ClampToZero(request.PrevLogIndex));
+        var entries = request.Entries.Select(entry => new Ordo.Raft.RaftEntry(
+            new(entry.Index),
+            new(entry.Term),
+            EntryKind.Command,
+            new Wire.Entry { Command = { entry.Command } }.ToByteArray()
+        ));
+        return new(
+            new(request.LeaderTerm),
+            prevLogIndex,
+            prevLogIndex.Value == 0 ? default : new(request.PrevLogTerm),
+            new(request.LeaderCommit),
+            entries.ToArray()
+        );
+    }
+
+    /// <summary>The call for a message; null for one that the next heartbeat makes good.</summary>
+    /// <param name="self">The sender's id in the configuration.</param>
+    /// <param name="termAt">The term of an entry that the sender has.</param>
+    public static PeerCall? ToPeerCall(MemberId to, ConsensusMessage message, int self, Func<LogIndex, Term> termAt) =>
+        message switch
+        {
+            VoteRequest vote => new(
+                to,
+                vote,
+                new RequestVoteRequest
+                {
+                    CandidateTerm = (int)vote.Term.Value,
+                    CandidateId = self,
+                    LastLogIndex = (int)vote.LastLogIndex.Value,
+                    LastLogTerm = (int)vote.LastLogTerm.Value,
+                }
+            ),
+            AppendRequest append => new(
+                to,
+                append,
+                CreateAppendEntriesRequest(
+                    append.Term,
+                    self,
+                    append.PrevLogIndex,
+                    append.PrevLogTerm,
+                    append.LeaderCommit,
+                    append.Entries.Span
+                )
+            ),
+            Heartbeat heartbeat => new(
+                to,
+                heartbeat,
+                CreateAppendEntriesRequest(
+                    heartbeat.Term,
+                    self,
+                    heartbeat.LeaderCommit,
+                    termAt(heartbeat.LeaderCommit),
+                    heartbeat.LeaderCommit,
+                    []
+                )
+            ),
+            _ => null,
+        };
+
+    private static AppendEntriesRequest CreateAppendEntriesRequest(
+        Term term,
+        int self,
+        LogIndex prevLogIndex,
+        Term prevLogTerm,
+        LogIndex leaderCommit,
+        ReadOnlySpan<Ordo.Raft.RaftEntry> entries
+    )
+    {
+        var request = new AppendEntriesRequest
+        {
+            LeaderTerm = (int)term.Value,
+            LeaderId = self,
+            PrevLogIndex = (int)prevLogIndex.Value,
+            PrevLogTerm = (int)prevLogTerm.Value,
+            LeaderCommit = (int)leaderCommit.Value,
+        };
+        foreach (var entry in entries)
+        {
+            var wireEntry =
+                entry.Kind == EntryKind.NoOp
+                    ? new Wire.Entry { Command = { NoOpKey, "" } }
+                    : Wire.Entry.Parser.ParseFrom(entry.Command.Span);
+            (wireEntry.Term, wireEntry.Index) = ((int)entry.Term.Value, (int)entry.Index.Value);
+            request.Entries.Add(wireEntry);
+        }
+
+        return request;
+    }
+
+    /// <summary>Foreign servers send -1 for "no entry", where the paper has 0.</summary>
+    private static int ClampToZero(int value) => Math.Max(value, 0);
+}

@@ -1,0 +1,44 @@
+using Ordo.Raft;
+
+namespace Ordo.Classics.Raft;
+
+/// <summary>Prints the lab's lines about role, term and vote whenever one of them has changed.</summary>
+internal sealed class StateChangePrinter(Action<string> print)
+{
+    private (RaftRole Role, Term Term) _state = (RaftRole.Follower, new(-1));
+    private (Term Term, int? VotedFor) _vote;
+
+    /// <param name="role">What the server is now.</param>
+    /// <param name="term">In which term.</param>
+    /// <param name="votedFor">The id of the server that has its vote in that term.</param>
+    public void PrintChanges(RaftRole role, Term term, int? votedFor)
+    {
+        var last = _state;
+        var hasChanged = last != (role, term);
+        if (hasChanged && last.Role == RaftRole.Candidate)
+        {
+            print("Votes received");
+        }
+
+        if (hasChanged && role == RaftRole.Candidate)
+        {
+            print("The leader is dead");
+            PrintState(role, term);
+        }
+
+        if (votedFor is not null && _vote != (term, votedFor))
+        {
+            print($"Voted for node {votedFor}");
+        }
+
+        if (hasChanged && role != RaftRole.Candidate)
+        {
+            PrintState(role, term);
+        }
+
+        (_state, _vote) = ((role, term), (term, votedFor));
+    }
+
+    private void PrintState(RaftRole role, Term term) =>
+        print($"I am a {role.ToString().ToLowerInvariant()}. Term: {term}");
+}

@@ -1,0 +1,104 @@
+using System.Net;
+using System.Net.Sockets;
+using Ordo.CommandLine;
+using Ordo.Systems.Hosting;
+
+namespace Ordo.Classics.Sequencer;
+
+/// <summary>A TCP port that starts a handler for each connection.</summary>
+/// <remarks>It uses a plain socket instead of Kestrel, because dozens of server processes may start at once.</remarks>
+internal sealed class SocketListener : IDisposable
+{
+    private static readonly TimeSpan AcceptRetryDelay = TimeSpan.FromMilliseconds(10);
+
+    private readonly Socket _socket;
+    private readonly SemaphoreSlim _handlerSlots;
+    private readonly ConnectionTable.Group _connections;
+
+    /// <summary>Starts listening. Connections wait in the backlog until <see cref="RunAsync"/> is called.</summary>
+    /// <param name="address">The address to listen on.</param>
+    /// <param name="maxConnections">How many connections may be open. A further one closes the oldest.</param>
+    /// <param name="maxHandlers">How many handlers may run at once. Further connections wait in the backlog.</param>
+    /// <exception cref="ListenException">The port is taken, or the address does not belong to this machine.</exception>
+    public SocketListener(IPEndPoint address, int maxConnections, int maxHandlers)
+    {
+        _connections = new ConnectionTable.Group(ConnectionTable.Shared, maxConnections);
+        _handlerSlots = new SemaphoreSlim(maxHandlers);
+        _socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+        try
+        {
+            // .NET sets SO_REUSEADDR on Unix, so connections in TIME_WAIT do not prevent a restart.
+            _socket.Bind(address);
+            _socket.Listen();
+        }
+        catch (SocketException error)
+        {
+            _socket.Dispose();
+            throw new ListenException(
+                error.SocketErrorCode == SocketError.AddressAlreadyInUse
+                    ? $"The address {address} is taken. Stop the program that listens there, or choose another port."
+                    : $"Cannot listen on {address}: {error.Message}. Choose another host or port."
+            );
+        }
+    }
+
+    /// <summary>Serves a connection, which the listener closes afterward.</summary>
+    /// <param name="connection">The accepted socket.</param>
+    /// <param name="entry">The entry of the connection in the connection table.</param>
+    /// <param name="cancellation">Is canceled if the connection is evicted or the server stops.</param>
+    public delegate Task ConnectionHandler(
+        Socket connection,
+        ConnectionTable.Entry entry,
+        CancellationToken cancellation
+    );
+
+    /// <summary>Accepts connections until it is canceled.</summary>
+    /// <param name="handle">Serves each connection.</param>
+    /// <param name="stop">Ends the loop and all handlers.</param>
+    public async Task RunAsync(ConnectionHandler handle, CancellationToken stop)
+    {
+        while (true)
+        {
+            await _handlerSlots.WaitAsync(stop);
+            try
+            {
+                _ = HandleAsync(await _socket.AcceptAsync(stop));
+            }
+            catch (SocketException)
+            {
+                // The peer has already reset the connection, or the process has run out of file descriptors.
+                _handlerSlots.Release();
+                await Task.Delay(AcceptRetryDelay, stop);
+            }
+        }
+
+        async Task HandleAsync(Socket connection)
+        {
+            // This source has no timer, so it needs no disposal. An eviction may cancel it after the handler has ended.
+            var connectionCancellation = new CancellationTokenSource();
+            using var stopRegistration = stop.Register(connectionCancellation.Cancel);
+            var entry = _connections.Add(() =>
+            {
+                connectionCancellation.Cancel();
+                connection.Dispose();
+            });
+            try
+            {
+                await handle(connection, entry, connectionCancellation.Token);
+            }
+            catch (Exception error)
+                when (error is SocketException or ObjectDisposedException or OperationCanceledException)
+            {
+                // The peer has left or is too slow, the connection was evicted, or the server is stopping.
+            }
+            finally
+            {
+                connection.Dispose();
+                entry.Dispose(); // Otherwise the next connection could find the table full, and evict another.
+                _handlerSlots.Release();
+            }
+        }
+    }
+
+    public void Dispose() => _socket.Dispose();
+}

@@ -1,0 +1,135 @@
+using System.Text.Json.Nodes;
+using Ordo.Client;
+using Ordo.Olympics.Core;
+using Ordo.Olympics.Scores;
+using Ordo.Systems.Core;
+
+namespace Ordo.Olympics.Api;
+
+/// <summary>The endpoints for a front end that uses the source's HTTP protocol for the multicast.</summary>
+/// <remarks>
+/// These endpoints accept calls only in the name of the foreign front end that has joined the group. Ordo's own front
+/// ends use <see cref="WebSocketMulticastLink"/>, so a call in the name of one of them is forged and is rejected.
+/// </remarks>
+internal sealed class ForeignFrontEndEndpoints(
+    IReplica<ReplicatedGroup> group,
+    MulticastLoop multicast,
+    ScoreService scoreService
+)
+{
+    private const int MaxPid = 999;
+
+    private readonly Lock _gate = new();
+
+    /// <summary>The latest time in a call that was accepted. Times never repeat across views.</summary>
+    private long _latestTime;
+
+    /// <summary>How long a foreign front end may hold up the multicast before it is removed from the group.</summary>
+    public static TimeSpan Timeout { get; } = TimeSpan.FromSeconds(10);
+
+    public void MapEndpoints(Dictionary<(string, int), RpcHandler> methods)
+    {
+        methods[("joinMulticast", 3)] = arguments =>
+            JoinAsync(ParsePid(arguments[0]), PathArguments.ParseAddress(arguments[1]), secret: arguments[2]);
+        methods[("multicastMsg", 3)] = arguments =>
+            OnMessageAsync(
+                ParseTime(arguments[0]),
+                new LamportTimestamp(ParseTime(arguments[2]), ParsePid(arguments[1]))
+            );
+        methods[("multicastAck", 4)] = arguments =>
+            OnAckAsync(
+                ParseTime(arguments[0]),
+                new LamportTimestamp(ParseTime(arguments[2]), ParsePid(arguments[1])),
+                PathArguments.ParseAddress(arguments[3])
+            );
+    }
+
+    private static int ParsePid(string text) => (int)PathArguments.ParseInteger(text, MaxPid);
+
+    private static long ParseTime(string text) => PathArguments.ParseInteger(text, long.MaxValue);
+
+    /// <summary>Half of a view's times are accepted, so that no call can push the clocks into the next view.</summary>
+    private static void EnsureTimeInRange(ForeignMember member, long time)
+    {
+        var start = GroupMulticast.GetViewStartTime(member.View);
+        var end = start + (GroupMulticast.TimesPerView / 2);
+        if (time <= start || time > end)
+        {
+            throw new RequestFailedException($"Logical time {time} is out of range. Use {start + 1} to {end}.");
+        }
+    }
+
+    private async ValueTask<JsonObject> JoinAsync(int pid, string address, string secret)
+    {
+        await scoreService.AuthenticateAsync(secret);
+        var incarnation = Random.Shared.NextInt64(1, long.MaxValue);
+        if (!await group.SubmitAsync(new GroupChange.Join(pid, incarnation, address, IsForeign: true)))
+        {
+            throw new RequestFailedException($"Front end {pid} is already running. Choose another number.");
+        }
+
+        var member = await FindMemberAsync(address, foreign => foreign.Incarnation == incarnation);
+        return new JsonObject { ["clock"] = GroupMulticast.GetViewStartTime(member.View) };
+    }
+
+    private async ValueTask<JsonObject> OnMessageAsync(long clock, LamportTimestamp message)
+    {
+        var member = await FindMemberAsync($"{message.Sender}", foreign => foreign.Pid == message.Sender);
+        EnsureTimeInRange(member, clock);
+        EnsureTimeInRange(member, message.Time);
+        lock (_gate)
+        {
+            // Later requests may already have been delivered on the strength of this member's earlier calls.
+            if (message.Time <= _latestTime)
+            {
+                throw new RequestFailedException(
+                    $"Timestamp {message.Time} is not after {_latestTime}. Send calls one at a time, in order."
+                );
+            }
+
+            Post(member, new GroupMessage.Request(message), message.Time);
+        }
+
+        return [];
+    }
+
+    private async ValueTask<JsonObject> OnAckAsync(long clock, LamportTimestamp message, string address)
+    {
+        var member = await FindMemberAsync(address, foreign => foreign.Address == address);
+        EnsureTimeInRange(member, clock);
+        EnsureTimeInRange(member, message.Time);
+        lock (_gate)
+        {
+            Post(member, new GroupMessage.Ack(clock, new GroupMessage.Request(message)), message.Time);
+        }
+
+        return [];
+    }
+
+    private void Post(ForeignMember member, GroupMessage message, long time)
+    {
+        if (!multicast.TryPost(member.Incarnation, new MulticastFrame(member.View, message)))
+        {
+            throw new RequestFailedException("Too many multicast messages are waiting. Repeat the call.");
+        }
+
+        _latestTime = Math.Max(_latestTime, time);
+    }
+
+    private async ValueTask<ForeignMember> FindMemberAsync(string name, Func<ForeignMember, bool> isCaller)
+    {
+        if (Find() is null)
+        {
+            await group.SyncAsync(); // It may just have joined through another front end.
+        }
+
+        return Find()
+            ?? throw new RequestFailedException(
+                $"Front end {name} is not a foreign member of the multicast group. "
+                    + "Call /joinMulticast/<pid>/<ip:port>/<auth> first."
+            );
+
+        ForeignMember? Find() =>
+            group.Read(state => state.ForeignMember) is { } member && isCaller(member) ? member : null;
+    }
+}

@@ -1,0 +1,94 @@
+using System.Threading.Channels;
+using Ordo.Olympics.Core;
+using Ordo.Systems.Core;
+
+namespace Ordo.Olympics.Api;
+
+/// <summary>Sends the multicast to a foreign front end, as <c>multicastMsg</c> and <c>multicastAck</c> calls.</summary>
+/// <remarks>Each call waits for the response to the previous one, which makes the channel FIFO.</remarks>
+internal sealed class HttpMulticastLink : IMulticastLink
+{
+    private const int MaxQueuedCalls = 100_000;
+
+    private readonly Channel<string> _calls = Channel.CreateBounded<string>(MaxQueuedCalls);
+    private readonly CancellationTokenSource _stop;
+    private readonly long _view;
+    private readonly string _self;
+    private volatile bool _isBroken;
+
+    /// <param name="address">The address of the foreign front end.</param>
+    /// <param name="view">The one view of which it is a member.</param>
+    /// <param name="self">The address of this front end.</param>
+    public HttpMulticastLink(string address, long view, string self, CancellationToken stop)
+    {
+        (_view, _self) = (view, self);
+        _stop = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        _ = RunAsync(address, _stop.Token);
+    }
+
+    public bool IsBroken => _isBroken;
+
+    public void Send(IReadOnlyList<MulticastFrame> frames)
+    {
+        foreach (var call in frames.Where(frame => frame.View == _view).SelectMany(frame => ToCalls(frame.Message)))
+        {
+            if (_isBroken || !_calls.Writer.TryWrite(call))
+            {
+                _isBroken = true;
+                return;
+            }
+        }
+    }
+
+    public void Dispose()
+    {
+        _stop.Cancel();
+        _stop.Dispose();
+    }
+
+    /// <summary>The source's protocol has no batches, and a sender acknowledges its own messages.</summary>
+    private IEnumerable<string> ToCalls(GroupMessage message)
+    {
+        if (message is GroupMessage.Request request)
+        {
+            foreach (var timestamp in request.GetTimestamps())
+            {
+                yield return $"multicastMsg/{timestamp.Time}/{timestamp.Sender}/{timestamp.Time}";
+                yield return FormatAckCall(timestamp.Time, timestamp);
+            }
+        }
+        else if (message is GroupMessage.Ack ack)
+        {
+            foreach (var timestamp in ack.Acknowledged.GetTimestamps())
+            {
+                yield return FormatAckCall(ack.Clock, timestamp);
+            }
+        }
+    }
+
+    private string FormatAckCall(long clock, LamportTimestamp message) =>
+        $"multicastAck/{clock}/{message.Sender}/{message.Time}/{_self}";
+
+    private async Task RunAsync(string address, CancellationToken stop)
+    {
+        using var peerClient = new PeerClient(ForeignFrontEndEndpoints.Timeout.TotalSeconds);
+        try
+        {
+            await foreach (var call in _calls.Reader.ReadAllAsync(stop))
+            {
+                if (!await peerClient.TrySendAsync(address, call, stop))
+                {
+                    return;
+                }
+            }
+        }
+        catch (OperationCanceledException)
+        {
+            // The link was disposed.
+        }
+        finally
+        {
+            _isBroken = true;
+        }
+    }
+}

@@ -1,0 +1,301 @@
+using System.Diagnostics;
+using System.Globalization;
+using System.Threading.Channels;
+using Microsoft.AspNetCore.Http;
+using Ordo.Client;
+using Ordo.Olympics.Core;
+using Ordo.Systems.Core;
+
+namespace Ordo.Olympics.Api;
+
+/// <summary>The event loop that owns a front end's <see cref="GroupMulticast"/>.</summary>
+/// <param name="frontEndId">The number of this front end.</param>
+/// <param name="usesClusterLog">Whether the raffle uses the cluster's log instead of the multicast.</param>
+internal sealed class MulticastLoop(
+    int frontEndId,
+    string address,
+    IReplica<ReplicatedGroup> group,
+    bool usesClusterLog = false
+)
+{
+    private const int MaxInboxBatches = 100_000;
+    private const int MaxRequestsPerStep = 10_000;
+
+    /// <summary>While this many requests are held back, new ones are only counted. They are multicast later.</summary>
+    private const int MaxHeldBack = 1_000_000;
+
+    /// <summary>No response waits for the order, so requests are multicast and acknowledged in batches.</summary>
+    private static readonly TimeSpan StepInterval = TimeSpan.FromMilliseconds(20);
+
+    /// <summary>Each report to the cluster's log costs a disk write on every member.</summary>
+    private static readonly TimeSpan ReportInterval = TimeSpan.FromMilliseconds(100);
+
+    private readonly Channel<(long From, List<MulticastFrame> Frames)> _inbox = Channel.CreateBounded<(
+        long,
+        List<MulticastFrame>
+    )>(MaxInboxBatches);
+
+    /// <summary>The links to the other front ends, by their runs.</summary>
+    private readonly Dictionary<long, IMulticastLink> _links = [];
+
+    private int _unsentRequests;
+    private int _unreportedRequests;
+    private GroupChange.DrawWinner? _pendingDraw;
+
+    /// <summary>The head of the hold-back queue, and the <see cref="Stopwatch"/> time at which it got there.</summary>
+    private (LamportTimestamp? Request, long Since) _head;
+
+    public bool UsesClusterLog => usesClusterLog;
+
+    /// <summary>The raffle according to the multicast, or null until this front end has joined the group.</summary>
+    public Raffle? Raffle { get; private set; }
+
+    /// <summary>The raffle according to the cluster's log, and the latest winners.</summary>
+    public (Raffle Raffle, IReadOnlyList<string> Winners) ClusterLogRaffle =>
+        group.Read(state => (state.LogRaffle, state.Winners.ToList()));
+
+    /// <summary>The addresses of Ordo's live front ends. One is removed as soon as its connection breaks.</summary>
+    public IReadOnlyList<string> FrontEnds =>
+        group.Read(state =>
+            state
+                .LiveMembers.Where(member => member.Value != state.ForeignMember?.Incarnation)
+                .OrderBy(member => member.Key)
+                .Select(member => state.Addresses[member.Value])
+                .ToList()
+        );
+
+    /// <summary>Adds a client request to the total order. The client does not wait for its delivery.</summary>
+    public void AddRequest()
+    {
+        Interlocked.Increment(ref _unsentRequests);
+        Interlocked.Increment(ref _unreportedRequests);
+    }
+
+    /// <summary>Queues a message from another front end. Returns false if the queue is full.</summary>
+    public bool TryPost(long incarnation, MulticastFrame frame) => _inbox.Writer.TryWrite((incarnation, [frame]));
+
+    /// <summary>Returns the raffle entry that a number in [0, 1) selects, or null if there are no entries.</summary>
+    public string? ChooseWinner(double fraction)
+    {
+        var (multicast, log) = (Raffle?.Entries ?? [], ClusterLogRaffle.Raffle.Entries);
+        var entries = usesClusterLog ? log : multicast;
+        if (entries.Count == 0)
+        {
+            return null;
+        }
+
+        var winner = $"{entries[(int)(fraction * entries.Count)]}";
+        _pendingDraw = new GroupChange.DrawWinner(multicast.LastOrDefault(), log.LastOrDefault(), winner);
+        return winner;
+    }
+
+    /// <summary>Removes the entries of this front end's last draw, on every front end.</summary>
+    public async Task CommitDrawAsync()
+    {
+        if (Interlocked.Exchange(ref _pendingDraw, null) is { } draw)
+        {
+            await group.SubmitAsync(draw);
+        }
+    }
+
+    /// <summary>Receives the messages of another front end. The path ends with the sender's run.</summary>
+    public async Task AcceptLinkAsync(HttpContext context)
+    {
+        var incarnationText = context.Request.Path.Value!.Split('/')[^1];
+        var isFromBrowser = context.Request.Headers.Origin.Count > 0;
+        if (
+            isFromBrowser
+            || !long.TryParse(incarnationText, NumberStyles.None, CultureInfo.InvariantCulture, out var incarnation)
+            || !await IsMemberAsync(incarnation, context.RequestAborted)
+        )
+        {
+            context.Response.StatusCode = StatusCodes.Status404NotFound;
+            return;
+        }
+
+        using var socket = await context.WebSockets.AcceptWebSocketAsync();
+        await foreach (var frames in WebSocketMulticastLink.ReadFramesAsync(socket, context.RequestAborted))
+        {
+            await _inbox.Writer.WriteAsync((incarnation, frames), context.RequestAborted);
+        }
+    }
+
+    /// <summary>Reports the number of new requests to the cluster's log, which gives them a second order.</summary>
+    /// <exception cref="OrdoException">The cluster is unavailable.</exception>
+    public async Task ReportRequestsAsync(CancellationToken stop)
+    {
+        using var timer = new PeriodicTimer(ReportInterval);
+        while (await timer.WaitForNextTickAsync(stop))
+        {
+            if (Interlocked.Exchange(ref _unreportedRequests, 0) is > 0 and var requests)
+            {
+                try
+                {
+                    await group.SubmitAsync(new GroupChange.RecordRequests(frontEndId, requests), stop);
+                }
+                catch (OrdoUnavailableException)
+                {
+                    Interlocked.Add(ref _unreportedRequests, requests);
+                    throw;
+                }
+            }
+        }
+    }
+
+    /// <summary>Joins the group and runs the multicast. Returns if the group removes this front end.</summary>
+    public async Task RunAsync(CancellationToken stop)
+    {
+        try
+        {
+            await RunAsync(Random.Shared.NextInt64(1, long.MaxValue), stop);
+        }
+        finally
+        {
+            _links.Values.ToList().ForEach(link => link.Dispose());
+            _links.Clear();
+        }
+    }
+
+    private async Task RunAsync(long incarnation, CancellationToken stop)
+    {
+        var multicast = new GroupMulticast(frontEndId, incarnation);
+        if (!await TrySubmitAsync(new GroupChange.Join(frontEndId, incarnation, address), stop))
+        {
+            return;
+        }
+
+        var lastAppliedOffset = -1L;
+        ForeignMember? foreign = null;
+        using var timer = new PeriodicTimer(StepInterval);
+        while (await timer.WaitForNextTickAsync(stop))
+        {
+            var offset = group.AppliedOffset;
+            if (offset != lastAppliedOffset)
+            {
+                var current = group.Read(state => state.Clone());
+                if (!current.LiveMembers.ContainsValue(incarnation))
+                {
+                    return;
+                }
+
+                UpdateLinks(current, incarnation, stop);
+                multicast.UpdateMembership(current);
+                (lastAppliedOffset, foreign) = (offset, current.ForeignMember);
+            }
+
+            Step(multicast);
+            if (multicast.PendingChange is { } change)
+            {
+                await TrySubmitAsync(change, stop);
+            }
+
+            foreach (var failed in FindFailedIncarnations(multicast, foreign))
+            {
+                await TrySubmitAsync(new GroupChange.Leave(failed), stop);
+            }
+        }
+    }
+
+    private void Step(GroupMulticast multicast)
+    {
+        for (var batches = _inbox.Reader.Count; batches > 0 && _inbox.Reader.TryRead(out var batch); batches--)
+        {
+            foreach (var frame in batch.Frames)
+            {
+                multicast.Receive(batch.From, frame.View, frame.Message);
+            }
+        }
+
+        var requests = Math.Min(Volatile.Read(ref _unsentRequests), MaxRequestsPerStep);
+        if (requests > 0 && multicast.HeldBackCount < MaxHeldBack && multicast.Submit(requests) is not null)
+        {
+            Interlocked.Add(ref _unsentRequests, -requests);
+        }
+
+        if (multicast.Outbox.Count > 0)
+        {
+            var frames = multicast.Outbox.ConvertAll(message => new MulticastFrame(message.View, message.Message));
+            multicast.Outbox.Clear();
+            foreach (var link in _links.Values)
+            {
+                link.Send(frames);
+            }
+        }
+
+        multicast.Delivered.Clear();
+        Raffle = multicast.Raffle;
+    }
+
+    /// <summary>Returns the front ends whose links are broken, and the foreign one if delivery has stalled.</summary>
+    /// <remarks>
+    /// A foreign front end can stall delivery while its link works: it may never acknowledge, or it may send a message
+    /// to only some members. Removing it repairs both cases, because the flush relays its messages.
+    /// </remarks>
+    private List<long> FindFailedIncarnations(GroupMulticast multicast, ForeignMember? foreign)
+    {
+        var failed = _links.Where(link => link.Value.IsBroken).Select(link => link.Key).ToList();
+        var head = multicast.FirstHeldBack;
+        if (foreign is null || head is null || head != _head.Request)
+        {
+            _head = (head, Stopwatch.GetTimestamp());
+        }
+        else if (Stopwatch.GetElapsedTime(_head.Since) > ForeignFrontEndEndpoints.Timeout)
+        {
+            failed.Add(foreign.Incarnation);
+        }
+
+        return failed;
+    }
+
+    /// <summary>Opens a link to each new member of the group, and closes those to former members.</summary>
+    private void UpdateLinks(MulticastGroup current, long incarnation, CancellationToken stop)
+    {
+        foreach (var removed in _links.Keys.Except(current.LiveMembers.Values).ToList())
+        {
+            _links.Remove(removed, out var link);
+            link!.Dispose();
+        }
+
+        foreach (
+            var other in current.LiveMembers.Values.Where(other => other != incarnation && !_links.ContainsKey(other))
+        )
+        {
+            _links[other] =
+                other == current.ForeignMember?.Incarnation
+                    ? new HttpMulticastLink(current.ForeignMember.Address, current.ForeignMember.View, address, stop)
+                    : new WebSocketMulticastLink(new Uri($"ws://{current.Addresses[other]}/order/{incarnation}"), stop);
+        }
+    }
+
+    private async Task<bool> IsMemberAsync(long incarnation, CancellationToken stop)
+    {
+        try
+        {
+            if (!IsKnown())
+            {
+                await group.SyncAsync(stop); // Its join may not have been applied here yet.
+            }
+
+            return IsKnown();
+        }
+        catch (OrdoException)
+        {
+            return false;
+        }
+
+        bool IsKnown() => group.Read(state => state.LiveMembers.ContainsValue(incarnation));
+    }
+
+    /// <summary>Submits a change of the group. Returns false without a quorum, and the caller retries later.</summary>
+    private async Task<bool> TrySubmitAsync(GroupChange change, CancellationToken stop)
+    {
+        try
+        {
+            return await group.SubmitAsync(change, stop);
+        }
+        catch (OrdoException)
+        {
+            return false;
+        }
+    }
+}

@@ -1,0 +1,60 @@
+using System.Globalization;
+using Ordo.Olympics.Core;
+
+namespace Ordo.Olympics.Api;
+
+/// <summary>A server's clock: the system clock plus an offset. The system clock itself is never changed.</summary>
+/// <param name="offset">The initial offset, in seconds.</param>
+internal sealed class OffsetClock(TimeProvider time, double offset)
+{
+    /// <summary>Keeps timestamps and clock messages valid after an absurd <c>setClock</c> call.</summary>
+    private const double MaxOffset = 1_000_000;
+
+    private readonly Lock _gate = new();
+    private double _offset = offset;
+    private double _reportedDifference;
+
+    /// <summary>The current offset, in seconds.</summary>
+    public double Offset => Volatile.Read(ref _offset);
+
+    /// <summary>The current time in Unix seconds, with six decimals.</summary>
+    public string Now
+    {
+        get
+        {
+            var seconds = (time.GetUtcNow() - DateTimeOffset.UnixEpoch).TotalSeconds + Offset;
+            return seconds.ToString("F6", CultureInfo.InvariantCulture);
+        }
+    }
+
+    /// <summary>Returns the difference to the leader's clock, and remembers it for <see cref="Adjust"/>.</summary>
+    public double ReportDifference(double leaderOffset)
+    {
+        lock (_gate)
+        {
+            _reportedDifference = _offset - leaderOffset;
+            return _reportedDifference;
+        }
+    }
+
+    /// <summary>Moves the clock to the average of a round. Repeating the call changes nothing.</summary>
+    /// <param name="leaderOffset">
+    /// The leader's offset in that round. Without it the last reported difference is used, which is wrong if another
+    /// caller has read the clock during the round.
+    /// </param>
+    /// <returns>The new offset.</returns>
+    public double Adjust(double average, double? leaderOffset = null)
+    {
+        lock (_gate)
+        {
+            var difference = _offset - leaderOffset ?? _reportedDifference;
+            _offset = Math.Clamp(
+                BerkeleyClocks.ComputeAdjustedOffset(_offset, difference, average),
+                -MaxOffset,
+                MaxOffset
+            );
+            _reportedDifference = average;
+            return _offset;
+        }
+    }
+}

@@ -1,0 +1,162 @@
+using System.Globalization;
+using System.Text.Json.Nodes;
+using Ordo.Olympics.Core;
+using Ordo.Olympics.Scores;
+
+namespace Ordo.Olympics.Api;
+
+/// <summary>What each tier answers.</summary>
+internal static class TierEndpoints
+{
+    /// <summary>A front-end.</summary>
+    public static Dictionary<(string, int), RpcHandler> ForFrontEnd(
+        ScoreService scoreService,
+        OffsetClock clock,
+        ServerRegistry registry,
+        PushNotifier pushNotifier,
+        MulticastLoop multicast
+    ) =>
+        new()
+        {
+            [("getMedalTally", 1)] = arguments =>
+            {
+                multicast.AddRequest();
+                return scoreService.GetMedalTallyAsync(arguments[0]);
+            },
+            [("getScore", 1)] = arguments =>
+            {
+                multicast.AddRequest();
+                return scoreService.GetScoreAsync(arguments[0]);
+            },
+            [("incrementMedalTally", 3)] = arguments =>
+                scoreService.AddMedalAsync(arguments[0], arguments[1], arguments[2], clock.Now),
+            [("setScore", 4)] = arguments =>
+                scoreService.SetScoreAsync(arguments[0], arguments[1], arguments[2], arguments[3], clock.Now),
+            [("signIn", 1)] = arguments => ToEmptyResponseAsync(scoreService.AuthenticateAsync(arguments[0]).AsTask()),
+            [("registerClient", 0)] = _ =>
+                ToEmptyResponseAsync(
+                    registry.SubmitAsync(new RegistryChange.AdjustClientCount(registry.SelfAddress, 1))
+                ),
+            [("unregisterClient", 0)] = _ =>
+                ToEmptyResponseAsync(
+                    registry.SubmitAsync(new RegistryChange.AdjustClientCount(registry.SelfAddress, -1))
+                ),
+            [("registerClient", 2)] = arguments =>
+                ToEmptyResponseAsync(
+                    pushNotifier.SubscribeAsync(
+                        PathArguments.ParseAddress(arguments[0]),
+                        ScoreService.EnsureValidEvent(arguments[1])
+                    )
+                ),
+            [("unregisterClient", 2)] = arguments =>
+                ToEmptyResponseAsync(
+                    registry.SubmitAsync(
+                        new RegistryChange.SetSubscription(
+                            PathArguments.ParseAddress(arguments[0]),
+                            ScoreService.EnsureValidEvent(arguments[1]),
+                            Subscription: null
+                        )
+                    )
+                ),
+            [("ping", 0)] = _ => new([]),
+            [("chooseRaffleWinner", 1)] = arguments =>
+                new(
+                    new JsonObject
+                    {
+                        ["winner"] = multicast.ChooseWinner(PathArguments.ParseDouble(arguments[0], 0, 1))
+                            ?? "No Winner Yet",
+                    }
+                ),
+            [("clearReqQueue", 0)] = _ => ToEmptyResponseAsync(multicast.CommitDrawAsync()),
+        };
+
+    /// <summary>The database.</summary>
+    public static Dictionary<(string, int), RpcHandler> ForDatabase(ScoreService scoreService) =>
+        new()
+        {
+            [("query_medal_tally_by_team", 1)] = arguments => scoreService.GetMedalTallyAsync(arguments[0]),
+            [("query_score_by_game", 1)] = arguments => scoreService.GetScoreAsync(arguments[0]),
+            [("query_board", 0)] = _ => scoreService.GetBoardAsync(),
+            [("increment_medal_tally", 4)] = arguments =>
+                scoreService.AddMedalAsync(arguments[0], arguments[1], arguments[2], ParseTime(arguments[3])),
+            [("update_score_by_game", 5)] = arguments =>
+                scoreService.SetScoreAsync(
+                    arguments[0],
+                    arguments[1],
+                    arguments[2],
+                    arguments[3],
+                    ParseTime(arguments[4])
+                ),
+        };
+
+    /// <summary>The dispatcher.</summary>
+    /// <param name="isReachable">Whether a server answers at this moment.</param>
+    public static Dictionary<(string, int), RpcHandler> ForDispatcher(
+        ServerRegistry registry,
+        Func<string, Task<bool>> isReachable
+    ) =>
+        new()
+        {
+            [("getServer", 0)] = async _ => new JsonObject
+            {
+                ["server"] = await AssignFrontEndAsync(registry, isReachable),
+            },
+            [("releaseServer", 1)] = async arguments =>
+                await registry.SubmitAsync(new RegistryChange.AdjustClientCount(arguments[0], -1)) is not null
+                    ? []
+                    : throw new RequestFailedException(
+                        registry.Read(state => state.Servers.ContainsKey(arguments[0]))
+                            ? $"No load on {arguments[0]}"
+                            : $"No server with address {arguments[0]} found"
+                    ),
+            [("getAllServers", 0)] = _ => new(ToServerListResponse(registry.Ring)),
+            [("getAllFrontEndServers", 0)] = _ => new(ToServerListResponse(registry.FrontEnds)),
+            [("getLeaderElectionLock", 0)] = async _ => new JsonObject
+            {
+                ["can_lock"] = await registry.SubmitAsync(new RegistryChange.AcquireElectionLock()) is not null,
+            },
+            [("releaseLeaderElectionLock", 0)] = _ =>
+                ToEmptyResponseAsync(
+                    registry.SubmitAsync(
+                        new RegistryChange.ReleaseElectionLock(registry.Read(state => state.ElectionCount))
+                    )
+                ),
+        };
+
+    private static async ValueTask<JsonObject> ToEmptyResponseAsync(Task operation)
+    {
+        await operation;
+        return [];
+    }
+
+    /// <summary>Counts a client for a front-end that is there.</summary>
+    private static async Task<string> AssignFrontEndAsync(ServerRegistry registry, Func<string, Task<bool>> isReachable)
+    {
+        var unreachable = new List<string>();
+        while (true)
+        {
+            // Without a majority nobody can count clients; but scores can still be seen.
+            var isCurrent = registry.IsCurrent;
+            var server = isCurrent
+                ? await registry.SubmitAsync(new RegistryChange.AssignClient(unreachable))
+                : registry.FrontEnds.FirstOrDefault(server => !unreachable.Contains(server.Address))?.Address;
+            if (server is null || await isReachable(server))
+            {
+                return server ?? throw new RequestFailedException("No server is there");
+            }
+
+            await (
+                isCurrent ? registry.SubmitAsync(new RegistryChange.AdjustClientCount(server, -1)) : Task.CompletedTask
+            );
+            unreachable.Add(server);
+        }
+    }
+
+    private static JsonObject ToServerListResponse(IEnumerable<ServerEntry> servers) =>
+        new() { ["servers"] = new JsonArray([.. servers.Select(server => JsonValue.Create(server.Address))]) };
+
+    private static string ParseTime(string text) =>
+        PathArguments
+            .ParseDouble(text, 0, ScoreService.MaxUnixSeconds - 1)
+            .ToString("F6", CultureInfo.InvariantCulture);
+}

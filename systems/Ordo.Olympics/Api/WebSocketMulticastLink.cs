@@ -1,0 +1,109 @@
+using System.Net.WebSockets;
+using System.Runtime.CompilerServices;
+using System.Text.Json;
+using System.Threading.Channels;
+
+namespace Ordo.Olympics.Api;
+
+/// <summary>A WebSocket connection to another Ordo front end. It is never reopened after it has broken.</summary>
+internal sealed class WebSocketMulticastLink : IMulticastLink
+{
+    private const int MaxQueuedBatches = 10_000;
+    private const int MaxMessageBytes = 16 << 20; // Far more than accumulates before a silent front-end is evicted.
+    private static readonly TimeSpan PingInterval = TimeSpan.FromSeconds(1);
+
+    /// <summary>How long a front-end may take to accept the connection or to answer a ping.</summary>
+    private static readonly TimeSpan PeerTimeout = TimeSpan.FromSeconds(4);
+
+    private readonly Channel<byte[]> _frames = Channel.CreateBounded<byte[]>(MaxQueuedBatches);
+    private readonly CancellationTokenSource _stop;
+    private volatile bool _isBroken;
+
+    public WebSocketMulticastLink(Uri peerUri, CancellationToken stop)
+    {
+        _stop = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        _ = RunAsync(peerUri, _stop.Token);
+    }
+
+    public bool IsBroken => _isBroken;
+
+    public void Send(IReadOnlyList<MulticastFrame> frames)
+    {
+        if (_isBroken || !_frames.Writer.TryWrite(JsonSerializer.SerializeToUtf8Bytes(frames)))
+        {
+            _isBroken = true;
+        }
+    }
+
+    public void Dispose()
+    {
+        _stop.Cancel();
+        _stop.Dispose();
+    }
+
+    /// <summary>Gives what the other side sends until the connection ends.</summary>
+    public static async IAsyncEnumerable<List<MulticastFrame>> ReadFramesAsync(
+        WebSocket socket,
+        [EnumeratorCancellation] CancellationToken stop
+    )
+    {
+        var buffer = new MemoryStream();
+        var chunk = new byte[16 * 1024];
+        while (buffer.Length < MaxMessageBytes)
+        {
+            ValueWebSocketReceiveResult received;
+            try
+            {
+                received = await socket.ReceiveAsync(chunk.AsMemory(), stop);
+            }
+            catch (Exception failure) when (failure is WebSocketException or OperationCanceledException)
+            {
+                yield break;
+            }
+
+            if (received.MessageType == WebSocketMessageType.Close)
+            {
+                yield break;
+            }
+
+            buffer.Write(chunk, 0, received.Count);
+            if (received.EndOfMessage)
+            {
+                yield return JsonSerializer.Deserialize<List<MulticastFrame>>(
+                    buffer.GetBuffer().AsSpan(0, (int)buffer.Length)
+                ) ?? [];
+                buffer.SetLength(0);
+            }
+        }
+    }
+
+    private async Task RunAsync(Uri peerUri, CancellationToken stop)
+    {
+        try
+        {
+            using var socket = new ClientWebSocket();
+            socket.Options.Proxy = null;
+            socket.Options.KeepAliveInterval = PingInterval;
+            socket.Options.KeepAliveTimeout = PeerTimeout;
+            await socket.ConnectAsync(peerUri, stop).WaitAsync(PeerTimeout, stop);
+            var closed = socket.ReceiveAsync(new byte[1].AsMemory(), stop).AsTask(); // Nothing comes; but only who reads sees the end.
+            await await Task.WhenAny(closed, SendAllAsync(socket, stop));
+        }
+        catch (Exception failure) when (failure is WebSocketException or OperationCanceledException or TimeoutException)
+        {
+            // Told by the property.
+        }
+        finally
+        {
+            _isBroken = true;
+        }
+    }
+
+    private async Task SendAllAsync(WebSocket socket, CancellationToken stop)
+    {
+        await foreach (var frame in _frames.Reader.ReadAllAsync(stop))
+        {
+            await socket.SendAsync(frame.AsMemory(), WebSocketMessageType.Text, endOfMessage: true, stop);
+        }
+    }
+}

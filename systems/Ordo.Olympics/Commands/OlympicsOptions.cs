@@ -1,0 +1,323 @@
+using System.CommandLine;
+using System.CommandLine.Parsing;
+using System.Globalization;
+using System.Net;
+using System.Net.Sockets;
+using Ordo.CommandLine;
+using Ordo.Olympics.Api;
+using Ordo.Server.Options;
+using Ordo.Systems;
+
+namespace Ordo.Olympics.Commands;
+
+/// <summary>
+/// The options that all servers share. Every process needs the same values to find the others.
+/// </summary>
+internal sealed class OlympicsOptions
+{
+    public const int MaxServers = 20;
+
+    private const double MinRho = 0.000001;
+    private const double MaxRho = 1000;
+    private const double MinPeriodSeconds = 0.05;
+    private const double MaxPeriodSeconds = 86_400;
+
+    private const int PeerPortOffset = 100; // From a server's port to the one where the others reach its member of the cluster,
+    private const int ApiPortOffset = 200; // and to the one where servers reach it that have none.
+
+    private readonly Option<IPAddress?> _dispatcherHost = HostOption(
+        "--disp_ip",
+        "Where the dispatcher listens, and the front-ends with it.",
+        IPAddress.Loopback
+    );
+    private readonly Option<int> _dispatcherPort = PortOption("--disp_port", "Its port.", 9000);
+    private readonly Option<int> _frontEndPort = PortOption(
+        "--fes_port",
+        "The port of front-end 0; the others have the next ones.",
+        10_000
+    );
+    private readonly Option<IPAddress?> _databaseHost = HostOption(
+        "--db_ip",
+        "Where the database listens.",
+        IPAddress.Loopback
+    );
+    private readonly Option<int> _databasePort = PortOption("--db_port", "Its port.", 8000);
+    private readonly Option<string> _raffleOrder = new("--order")
+    {
+        Description = "Whose order of requests the raffle goes by: the front-ends', or that of the cluster's log.",
+        DefaultValueFactory = _ => "lamport",
+    };
+
+    private readonly Option<string> _store = new("--store")
+    {
+        Description = "Where the scores are stored: replicated on three servers, or in the database server's files.",
+        DefaultValueFactory = _ => "replicated",
+    };
+    private readonly Option<TimeSpan?> _electionPeriod = CliOptions.SecondsOption(
+        "--election_period",
+        "How often each server tries to start an election. Default 6.",
+        MinPeriodSeconds,
+        MaxPeriodSeconds
+    );
+    private readonly Option<TimeSpan?> _delta = CliOptions.SecondsOption(
+        "--delta",
+        "How far apart synchronized clocks may drift. Default 10.",
+        0.001,
+        3600
+    );
+    private readonly Option<double?> _rho = new("--rho")
+    {
+        Description = "The assumed drift rate. Clocks are synchronized every delta / (2 * rho) seconds. Default 5.",
+        HelpName = "RATE",
+        CustomParser = ParseRho,
+    };
+
+    public OlympicsOptions()
+    {
+        _raffleOrder.AcceptOnlyFromAmong("lamport", "ordo");
+        _store.AcceptOnlyFromAmong("replicated", "files");
+    }
+
+    public Option<int> FrontEndCount { get; } =
+        PortOption("--n_servers", $"How many front-ends there are, up to {MaxServers}.", 2);
+    public Option<bool> EnableElections { get; } =
+        BooleanOption("--is_leader_election", "Whether the servers hold periodic leader elections.");
+    public Option<bool> EnableClockSync { get; } =
+        BooleanOption("--is_clock_sync", "Whether the leader synchronizes the clocks.");
+    public Option<bool> EnableRaffle { get; } =
+        BooleanOption("--is_raffle", "Whether every hundredth request may win.");
+    public Option<TimeSpan?> PullInterval { get; } =
+        CliOptions.SecondsOption(
+            "--pull_every",
+            "Front-ends look for new scores so often, instead of having each at once.",
+            0.01,
+            3600
+        );
+    public Option<string?> FilesDirectory { get; } =
+        new("--files")
+        {
+            Description =
+                "The directory of the JSON score files. With --store files, the default is 'scores' below --data. "
+                + "With --store replicated, the database imports changed files and keeps a copy in them.",
+            HelpName = "DIR",
+        };
+
+    public ClusterCliOptions Cluster { get; } = new("olympics");
+
+    private IReadOnlyList<Option> AllOptions =>
+        [
+            _dispatcherHost,
+            _dispatcherPort,
+            _frontEndPort,
+            _databaseHost,
+            _databasePort,
+            FrontEndCount,
+            EnableElections,
+            EnableClockSync,
+            EnableRaffle,
+            _electionPeriod,
+            _delta,
+            _rho,
+            _raffleOrder,
+            _store,
+            PullInterval,
+            FilesDirectory,
+            Cluster.DataOption,
+            Cluster.ServerOption,
+        ];
+
+    public void AddTo(CliCommand command)
+    {
+        foreach (var option in AllOptions)
+        {
+            command.Add(option);
+        }
+    }
+
+    /// <summary>Returns the arguments that give a child process the same options.</summary>
+    public IEnumerable<string> GetChildArguments(ParseResult parseResult) =>
+        AllOptions.SelectMany(option =>
+            parseResult.GetResult(option) is { Implicit: false } result
+                ? result.Tokens.Select(token => token.Value).Prepend(option.Name)
+                : []
+        );
+
+    /// <summary>What Cacofonix shows to change scores. No option: everybody on the machine sees those.</summary>
+    public static string Secret =>
+        Environment.GetEnvironmentVariable("ORDO_OLYMPICS_AUTH_ID") is not { Length: > 0 } secret
+            ? "3f7ec58a7fb3617730d1d458de624044"
+        : secret.Contains('/', StringComparison.Ordinal)
+            ? throw new CommandException("ORDO_OLYMPICS_AUTH_ID can have no slash: it is a part of paths.")
+        : secret;
+
+    public bool UsesClusterLog(ParseResult parseResult) => parseResult.GetValue(_raffleOrder) == "ordo";
+
+    public bool UsesFileStore(ParseResult parseResult) => parseResult.GetValue(_store) == "files";
+
+    /// <summary>Returns the directory of <c>--store files</c>.</summary>
+    public string GetScoreDirectory(ParseResult parseResult) =>
+        parseResult.GetValue(FilesDirectory)
+        ?? Path.Combine(parseResult.GetRequiredValue(Cluster.DataOption), "scores");
+
+    public StoreGuard CreateStoreGuard(ParseResult parseResult, ServerRegistry registry)
+    {
+        var directory = UsesFileStore(parseResult)
+            ? GetScoreDirectory(parseResult)
+            : parseResult.GetValue(FilesDirectory);
+        var fullPath = directory is null ? null : Path.TrimEndingDirectorySeparator(Path.GetFullPath(directory));
+        return new StoreGuard(registry, parseResult.GetRequiredValue(_store), fullPath);
+    }
+
+    public RingSettings GetRingSettings(ParseResult parseResult)
+    {
+        var defaults = new RingSettings();
+        return new RingSettings
+        {
+            ElectionPeriod = parseResult.GetValue(_electionPeriod) ?? defaults.ElectionPeriod,
+            Delta = parseResult.GetValue(_delta) ?? defaults.Delta,
+            Rho = parseResult.GetValue(_rho) ?? defaults.Rho,
+        };
+    }
+
+    /// <exception cref="CommandException">The options are valid one by one, but not together.</exception>
+    public void Validate(ParseResult parseResult)
+    {
+        var period = GetRingSettings(parseResult).SyncPeriod.TotalSeconds;
+        if (period is < MinPeriodSeconds or > MaxPeriodSeconds)
+        {
+            throw new CommandException(
+                $"Clocks would be synchronized every {period} seconds. Choose --delta and --rho so that "
+                    + $"delta / (2 * rho) is between {MinPeriodSeconds} and {MaxPeriodSeconds}.",
+                CommandException.UsageExitCode
+            );
+        }
+
+        if (parseResult.GetValue(FilesDirectory) is "")
+        {
+            throw new CommandException("--files is empty. Name a directory.", CommandException.UsageExitCode);
+        }
+
+        if (UsesFileStore(parseResult) && parseResult.GetValue(PullInterval) is not null)
+        {
+            throw new CommandException(
+                "With --store files, front ends have no cache. Remove --pull_every, or use --store replicated.",
+                CommandException.UsageExitCode
+            );
+        }
+    }
+
+    public IPEndPoint GetDispatcherAddress(ParseResult parseResult) =>
+        new(parseResult.GetRequiredValue(_dispatcherHost)!, parseResult.GetValue(_dispatcherPort));
+
+    public IPEndPoint GetDatabaseAddress(ParseResult parseResult) =>
+        new(parseResult.GetRequiredValue(_databaseHost)!, parseResult.GetValue(_databasePort));
+
+    /// <param name="number">From 0.</param>
+    public IPEndPoint GetFrontEndAddress(ParseResult parseResult, int number) =>
+        new(parseResult.GetRequiredValue(_dispatcherHost)!, parseResult.GetValue(_frontEndPort) + number);
+
+    /// <summary>Opens a server's own member of the cluster that keeps the scores, or uses those of others.</summary>
+    /// <param name="address">Where the server listens.</param>
+    public Task<BackingCluster> OpenClusterAsync(ParseResult parseResult, IPEndPoint address, CancellationToken stop)
+    {
+        // More members would cost every change more time. A majority can begin, so that a single front-end can, too.
+        IPEndPoint[] members =
+        [
+            GetDatabaseAddress(parseResult),
+            GetFrontEndAddress(parseResult, 0),
+            GetFrontEndAddress(parseResult, 1),
+        ];
+        var memberId = Array.IndexOf(members, address) + 1;
+        return memberId == 0 && parseResult.GetValue(Cluster.ServerOption) is null
+            ? Task.FromResult(
+                BackingCluster.ForEndpoints(
+                    [.. members.Select(member => $"{member.Address}:{member.Port + ApiPortOffset}")],
+                    Cluster.RequestTimeout
+                )
+            )
+            : Cluster.OpenClusterAsync(
+                parseResult,
+                stop,
+                member =>
+                {
+                    (member.MemberId, member.ClusterName) = (memberId, "olympics");
+                    foreach (var (index, endpoint) in members.Index())
+                    {
+                        member.Members.Add(
+                            new ClusterFileMember(
+                                index + 1,
+                                $"{endpoint.Address}",
+                                endpoint.Port + ApiPortOffset,
+                                endpoint.Port + PeerPortOffset,
+                                $"server-{index + 1}"
+                            )
+                        );
+                    }
+                },
+                $"server-{memberId}"
+            );
+    }
+
+    /// <param name="defaultValue">Null for none.</param>
+    public static Option<IPAddress?> HostOption(string name, string description, IPAddress? defaultValue) =>
+        new(name)
+        {
+            Description = description,
+            HelpName = "IP",
+            CustomParser = result =>
+                IPAddress.TryParse(result.Tokens[0].Value, out var host)
+                && host is { AddressFamily: AddressFamily.InterNetwork }
+                && !host.Equals(IPAddress.Any)
+                    ? host
+                    : ReportInvalidAddress(result, name),
+            DefaultValueFactory = _ => defaultValue,
+        };
+
+    private static double? ParseRho(ArgumentResult result)
+    {
+        var text = result.Tokens[0].Value;
+        if (
+            double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out var rho)
+            && rho is >= MinRho and <= MaxRho
+        )
+        {
+            return rho;
+        }
+
+        result.AddError($"--rho must be {MinRho:0.######} to {MaxRho}, not '{text}'");
+        return null;
+    }
+
+    private static Option<bool> BooleanOption(string name, string description) =>
+        new(name)
+        {
+            Description = description,
+            HelpName = "True|False",
+            DefaultValueFactory = _ => true,
+        };
+
+    private static IPAddress? ReportInvalidAddress(ArgumentResult result, string name)
+    {
+        result.AddError(
+            $"{name} must be an address of IPv4 by which the others find it, such as 127.0.0.1, not '{result.Tokens[0].Value}'"
+        );
+        return null;
+    }
+
+    private static Option<int> PortOption(string name, string description, int defaultValue) =>
+        new(name)
+        {
+            Description = description,
+            HelpName = "N",
+            CustomParser = result =>
+                (int)(
+                    CliOptions.ParseNumber(
+                        result,
+                        name,
+                        1,
+                        name == "--n_servers" ? MaxServers : HostAndPort.MaxPort - ApiPortOffset - MaxServers
+                    ) ?? 0
+                ),
+            DefaultValueFactory = _ => defaultValue,
+        };
+}

@@ -1,0 +1,230 @@
+using System.CommandLine;
+using System.Net;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Ordo.Client;
+using Ordo.CommandLine;
+using Ordo.Olympics.Api;
+using Ordo.Olympics.Core;
+using Ordo.Olympics.Web;
+using Ordo.Systems.Hosting;
+
+namespace Ordo.Olympics.Commands;
+
+/// <summary>What one tier does.</summary>
+/// <param name="HandleRequest">Handles its HTTP requests.</param>
+/// <param name="BackgroundLoops">Its background loops. One that returns or loses the cluster is started again.</param>
+internal sealed record TierHandlers(
+    RequestDelegate HandleRequest,
+    IReadOnlyList<Func<CancellationToken, Task>> BackgroundLoops
+);
+
+/// <summary>
+/// What every server of the games stands on: the cluster, the list of all servers, its clock and its port.
+/// </summary>
+internal sealed class OlympicsServer : IAsyncDisposable
+{
+    /// <summary>The calls that a user may type into the address bar of a browser.</summary>
+    private static readonly string[] ReadOnlyPaths =
+    [
+        "/getMedalTally",
+        "/getScore",
+        "/getAllServers",
+        "/getAllFrontEndServers",
+        "/query_medal_tally_by_team",
+        "/query_score_by_game",
+        "/query_board",
+        "/ping",
+        "/watch",
+    ];
+
+    private readonly IOrdoClient _cluster;
+    private readonly ServerTier _tier;
+    private readonly List<IAsyncDisposable> _replicas = [];
+    private readonly List<IDisposable> _resources = [];
+
+    private OlympicsServer(IOrdoClient cluster, ServerTier tier, RingSettings ring, Action<string> print)
+    {
+        (_cluster, _tier) = (cluster, tier);
+        Clock = new OffsetClock(
+            TimeProvider.System,
+            tier switch
+            {
+                ServerTier.FrontEnd => Random.Shared.Next(1, RingSettings.MaxFrontEndOffset + 1),
+                ServerTier.Database => Random.Shared.Next(1, ring.MaxDatabaseOffset + 1),
+                _ => 0,
+            }
+        );
+        PeerClient = new PeerClient(tier == ServerTier.Dispatcher ? 0.3 : 1); // Whoever asks the dispatcher waits no longer than a second.
+        Print = print;
+    }
+
+    public ServerRegistry Registry { get; private set; } = null!;
+    public OffsetClock Clock { get; }
+    public PeerClient PeerClient { get; }
+    public Action<string> Print { get; }
+
+    /// <summary>Runs a server until told to stop.</summary>
+    public static async Task RunAsync(
+        OlympicsOptions options,
+        ParseResult parseResult,
+        ServerTier tier,
+        IPEndPoint address,
+        int number,
+        string startupMessage,
+        Func<OlympicsServer, CancellationToken, Task<TierHandlers>> createHandlers,
+        CancellationToken stop
+    )
+    {
+        await using var printer = new LinePrinter(parseResult.InvocationConfiguration.Output);
+        await using var cluster = await options.OpenClusterAsync(parseResult, address, stop);
+        await cluster.RunAsync(
+            async serverStop =>
+            {
+                await using var server = new OlympicsServer(
+                    cluster.Client,
+                    tier,
+                    options.GetRingSettings(parseResult),
+                    printer.Print
+                );
+                server.Registry = new ServerRegistry(
+                    await server.JoinReplicaAsync<ReplicatedRegistry>("olympics-servers", serverStop),
+                    new ServerEntry($"{address}", tier, Random.Shared.NextInt64(), server.Clock.Offset, number)
+                );
+                List<Func<CancellationToken, Task>> loops = [];
+                if (tier != ServerTier.Dispatcher) // The dispatcher never reads or writes scores.
+                {
+                    var guard = options.CreateStoreGuard(parseResult, server.Registry);
+                    await guard.RegisterStoreAsync(tier, serverStop);
+                    loops.Add(guard.WatchAsync);
+                }
+
+                var handlers = await createHandlers(server, serverStop);
+                await server.ServeAsync(
+                    address,
+                    startupMessage,
+                    handlers with
+                    {
+                        BackgroundLoops = [.. handlers.BackgroundLoops, .. loops],
+                    },
+                    serverStop
+                );
+            },
+            stop
+        );
+    }
+
+    /// <summary>Loads a state as soon as a majority is there.</summary>
+    public async Task<IReplica<T>> JoinReplicaAsync<T>(string name, CancellationToken stop)
+        where T : class, new()
+    {
+        while (true)
+        {
+            try
+            {
+                var replica = await _cluster.GetTopic(name).JoinAsync<T>(cancellationToken: stop);
+                _replicas.Add(replica);
+                return replica;
+            }
+            catch (OrdoUnavailableException failure) when (failure is not OrdoRejectedException)
+            {
+                StandardError.WriteLine(
+                    $"Waiting for a quorum of the database and front ends 0 and 1: {failure.Message}"
+                );
+            }
+        }
+    }
+
+    /// <summary>Returns a resource, which is disposed together with this server.</summary>
+    public T RegisterForDispose<T>(T resource)
+        where T : IDisposable
+    {
+        _resources.Add(resource);
+        return resource;
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        _resources.ForEach(resource => resource.Dispose());
+        PeerClient.Dispose();
+        foreach (var replica in _replicas)
+        {
+            await replica.DisposeAsync();
+        }
+    }
+
+    /// <summary>Does it again, and after a while, when the cluster has not answered or a disk is full.</summary>
+    private static async Task RunWithRestartAsync(Func<CancellationToken, Task> loop, CancellationToken stop)
+    {
+        for (var lastError = ""; ; )
+        {
+            try
+            {
+                await loop(stop);
+            }
+            catch (Exception failure) when (failure is OrdoException or IOException)
+            {
+                stop.ThrowIfCancellationRequested(); // A shutdown closes the replicas, which is not an error.
+                if (failure.Message != lastError)
+                {
+                    StandardError.WriteLine(lastError = failure.Message);
+                }
+            }
+
+            await Task.Delay(TimeSpan.FromSeconds(1), stop);
+        }
+    }
+
+    /// <summary>The protocol uses GET for every call, including those that change scores.</summary>
+    private static bool ChangesState(HttpRequest request)
+    {
+        var isQuery = ReadOnlyPaths.Any(query => request.Path.StartsWithSegments(query, StringComparison.Ordinal));
+        return !isQuery && !ScoreboardEndpoints.IsPageFile(request);
+    }
+
+    /// <summary>A page switches to another front end when its own stops, so it makes cross-origin requests.</summary>
+    private bool IsKnownServerOrigin(Uri origin)
+    {
+        var address = origin.Host == "localhost" ? $"{IPAddress.Loopback}:{origin.Port}" : origin.Authority;
+        return Registry.Read(servers => servers.Servers.ContainsKey(address));
+    }
+
+    private async Task ServeAsync(
+        IPEndPoint address,
+        string startupMessage,
+        TierHandlers handlers,
+        CancellationToken stop
+    )
+    {
+        await using var host = new KestrelHost
+        {
+            IsPeerOrigin = IsKnownServerOrigin,
+            IsStateChangingGet = ChangesState,
+        };
+        host.ListenHttp(address);
+        host.MapRoutes(app => app.UseWebSockets().Run(handlers.HandleRequest));
+        var initialOffset = Clock.Offset; // The leader can set the clock as soon as the port is open.
+        await host.StartAsync(stop);
+        Print($"{startupMessage} {address.Address} {address.Port}");
+        Print(
+            $"Running {_tier switch { ServerTier.FrontEnd => "Front End", ServerTier.Database => "Database Server", _ => "Dispatcher" }} HTTP Server"
+        );
+        if (_tier != ServerTier.Dispatcher)
+        {
+            Print($"Initial Offset of {address} is {initialOffset}");
+        }
+
+        try
+        {
+            Func<CancellationToken, Task> heartbeatLoop = token =>
+                Registry.RunHeartbeatsAsync(() => Clock.Offset, token);
+            await await Task.WhenAny(
+                handlers.BackgroundLoops.Append(heartbeatLoop).Select(loop => RunWithRestartAsync(loop, stop))
+            );
+        }
+        finally
+        {
+            Print("Shutting down server");
+        }
+    }
+}

@@ -1,0 +1,141 @@
+using Ordo.Systems.Core;
+
+namespace Ordo.Olympics.Core;
+
+/// <summary>One front end's part in the total order of all requests, while front ends join and fail.</summary>
+/// <remarks>Each view of the group has its own <see cref="ViewMulticast"/>. Views are delivered in order.</remarks>
+/// <param name="self">The number of this front end.</param>
+/// <param name="incarnation">A number that identifies this front end from its join until its removal.</param>
+internal sealed class GroupMulticast(int self, long incarnation)
+{
+    /// <summary>Each view has its own range of logical times, so that no timestamp is ever repeated.</summary>
+    public const long TimesPerView = 1_000_000_000_000;
+
+    /// <summary>Limits the messages that wait for their view, which usually arrives within milliseconds.</summary>
+    private const int MaxEarlyMessages = 100_000;
+
+    private readonly SortedDictionary<long, (GroupView View, ViewMulticast Multicast)> _views = [];
+    private readonly List<(long From, long View, GroupMessage Message)> _earlyMessages = [];
+    private MulticastGroup _group = new();
+
+    /// <summary>The messages to send to every other front end, in order. The caller clears the list.</summary>
+    public List<(long View, GroupMessage Message)> Outbox { get; } = [];
+
+    /// <summary>
+    /// The requests delivered since <see cref="Raffle"/> became known, in order. The caller clears the list.
+    /// </summary>
+    public List<LamportTimestamp> Delivered { get; } = [];
+
+    /// <summary>The raffle, or null until the views before this front end joined are complete.</summary>
+    public Raffle? Raffle { get; private set; }
+
+    /// <summary>The change to submit to the group, if any. Submitting it more than once is harmless.</summary>
+    public GroupChange? PendingChange =>
+        Raffle is { } raffle && _views.Count > 1 && _views.First() is var (number, first) && first.Multicast.IsComplete
+            ? new GroupChange.CompleteView(number, raffle)
+            : null;
+
+    /// <summary>The number of requests that are not delivered yet.</summary>
+    public int HeldBackCount => _views.Values.Sum(view => view.Multicast.HeldBackCount);
+
+    /// <summary>The first request that is not delivered yet, or null if there is none.</summary>
+    public LamportTimestamp? FirstHeldBack =>
+        _views
+            .Values.SelectMany(view => view.Multicast.HeldBack)
+            .Select(head => (LamportTimestamp?)head)
+            .FirstOrDefault();
+
+    /// <summary>Returns the value of the logical clocks at the start of a view.</summary>
+    public static long GetViewStartTime(long view) => view * TimesPerView;
+
+    /// <summary>
+    /// Multicasts client requests. Returns the first timestamp, or null if this front end is not in the group yet.
+    /// </summary>
+    public LamportTimestamp? Submit(int count = 1)
+    {
+        var timestamp = _views.Count > 0 ? _views.Last().Value.Multicast.Submit(count) : (LamportTimestamp?)null;
+        CollectOutput();
+        return timestamp;
+    }
+
+    /// <summary>Handles a message from another front end.</summary>
+    /// <param name="from">The run of the sender.</param>
+    public void Receive(long from, long view, GroupMessage message)
+    {
+        if (view > _group.ViewCount && _earlyMessages.Count < MaxEarlyMessages)
+        {
+            _earlyMessages.Add((from, view, message));
+        }
+        else if (
+            _views.TryGetValue(view, out var entry)
+            && entry.View.Members.FirstOrDefault(member => member.Value == from) is { Value: > 0 } sender
+            && _group.IsLive(sender)
+        )
+        {
+            entry.Multicast.Receive(sender.Key, message);
+            CollectOutput();
+        }
+    }
+
+    /// <summary>Catches up with the current state of the group. Intermediate states may be skipped.</summary>
+    public void UpdateMembership(MulticastGroup group)
+    {
+        _group = group;
+        foreach (
+            var view in group.Views.Where(view =>
+                view.Members.GetValueOrDefault(self) == incarnation && !_views.ContainsKey(view.Number)
+            )
+        )
+        {
+            _views[view.Number] = (
+                view,
+                new ViewMulticast([.. view.Members.Keys], self, GetViewStartTime(view.Number))
+            );
+        }
+
+        foreach (var (number, (view, multicast)) in _views.ToList())
+        {
+            if (group.Views.All(open => open.Number != number))
+            {
+                multicast.Complete();
+                CollectOutput();
+                _views.Remove(number);
+                continue;
+            }
+
+            foreach (var failed in view.Members.Where(member => !group.IsLive(member)))
+            {
+                multicast.OnMemberFailed(failed.Key);
+            }
+
+            if (number != _views.Last().Key)
+            {
+                multicast.Close();
+            }
+        }
+
+        Raffle ??= _views.Count > 0 && _views.First().Key == group.Views[0].Number ? group.BaseRaffle : null;
+        Raffle = Raffle?.RemoveEntriesThrough(group.LastDrawnEntry);
+        CollectOutput();
+        var early = _earlyMessages.ToList();
+        _earlyMessages.Clear();
+        early.ForEach(message => Receive(message.From, message.View, message.Message));
+    }
+
+    private void CollectOutput()
+    {
+        foreach (var (number, (_, multicast)) in _views)
+        {
+            Outbox.AddRange(multicast.Outbox.Select(message => (number, message)));
+            multicast.Outbox.Clear();
+        }
+
+        if (Raffle is not null && _views.Count > 0)
+        {
+            var delivered = _views.First().Value.Multicast.Delivered;
+            Raffle = delivered.Count > 0 ? Raffle.AddRequests(delivered.Count, index => delivered[index]) : Raffle;
+            Delivered.AddRange(delivered);
+            delivered.Clear();
+        }
+    }
+}

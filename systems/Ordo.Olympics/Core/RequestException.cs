@@ -1,4 +1,0 @@
-namespace Ordo.Olympics.Core;
-
-/// <summary>A request that is refused, with the reason that its client gets.</summary>
-internal sealed class RequestException(string reason) : Exception(reason);

@@ -1,0 +1,129 @@
+using System.Collections.Concurrent;
+using Ordo.CommandLine;
+using Ordo.Olympics.Core;
+
+namespace Ordo.Olympics.Scores;
+
+/// <summary>The database of <c>--store files</c>: one JSON file and one lock for each event and each team.</summary>
+/// <remarks>
+/// Reads come from memory and never wait for a write. A write replaces the file durably before it changes the memory,
+/// so a client never sees a value that a crash could take back. Writes to different files run in parallel. Writes that
+/// wait for the same lock are stored together (group commit), and each holds one of the server's limited connections.
+/// </remarks>
+internal sealed class FileScoreStore : IScoreStore
+{
+    private readonly ScoreDirectory _directory;
+    private readonly Dictionary<string, FileState> _files;
+
+    /// <summary>The stored changes, for the page and for push clients. Its lock is never held during I/O.</summary>
+    private readonly Scoreboard _board;
+    private readonly Lock _boardLock = new();
+
+    /// <summary>Loads the files of a directory.</summary>
+    /// <exception cref="CommandException">A file is invalid or cannot be read.</exception>
+    public FileScoreStore(ScoreDirectory directory, TimeProvider time)
+    {
+        _directory = directory;
+        _files = ScoreFile.All.ToDictionary(
+            file => file.Row,
+            file => new FileState(file) { Row = directory.Load(file) }
+        );
+
+        // Front ends remember the number of the last update that they pushed, so numbers must grow across restarts.
+        _board = new Scoreboard { LastUpdateNumber = time.GetUtcNow().UtcTicks };
+        foreach (var fileState in _files.Values)
+        {
+            if (fileState.Row is { } row)
+            {
+                _board.Rows[fileState.File.Row] = row;
+            }
+        }
+    }
+
+    public ValueTask<IReadOnlyDictionary<string, ScoreCell>?> ReadAsync(string row) => new(_files[row].Row);
+
+    public async Task WriteAsync(ScoreChange change)
+    {
+        var fileState = _files[change.Row];
+        var stored = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        fileState.PendingWrites.Enqueue((change, stored));
+        await fileState.WriteLock.WaitAsync();
+        try
+        {
+            // An earlier holder of the lock may have stored this change together with its own.
+            if (!stored.Task.IsCompleted)
+            {
+                // Flushing blocks, so it gets a thread outside the pool.
+                await Task.Factory.StartNew(
+                    () => FlushPendingWrites(fileState),
+                    CancellationToken.None,
+                    TaskCreationOptions.LongRunning,
+                    TaskScheduler.Default
+                );
+            }
+        }
+        finally
+        {
+            fileState.WriteLock.Release();
+        }
+
+        await stored.Task;
+    }
+
+    public ValueTask<Scoreboard> ReadBoardAsync()
+    {
+        lock (_boardLock)
+        {
+            return new(_board.Clone());
+        }
+    }
+
+    /// <summary>The caller holds the table's write lock.</summary>
+    private void FlushPendingWrites(FileState fileState)
+    {
+        var batch = new List<(ScoreChange Change, TaskCompletionSource Stored)>();
+        var row = fileState.Row;
+        while (fileState.PendingWrites.TryDequeue(out var write))
+        {
+            batch.Add(write);
+            row = write.Change.ApplyTo(row);
+        }
+
+        try
+        {
+            _directory.Replace(fileState.File.Name, fileState.File.Format(row!));
+        }
+        catch (IOException error)
+        {
+            var reason = $"Cannot write {fileState.File.Name}, and the outcome is unknown: {error.Message}";
+            batch.ForEach(write => write.Stored.SetException(new RequestFailedException(reason)));
+            return;
+        }
+
+        fileState.Row = row;
+        lock (_boardLock)
+        {
+            batch.ForEach(write => _board.Apply(write.Change));
+        }
+
+        batch.ForEach(write => write.Stored.SetResult());
+    }
+
+    private sealed class FileState(ScoreFile file)
+    {
+        private volatile IReadOnlyDictionary<string, ScoreCell>? _row;
+
+        public ScoreFile File => file;
+
+        public SemaphoreSlim WriteLock { get; } = new(1);
+
+        public ConcurrentQueue<(ScoreChange Change, TaskCompletionSource Stored)> PendingWrites { get; } = new();
+
+        /// <summary>The stored values. The dictionary is never modified, so readers need no lock.</summary>
+        public IReadOnlyDictionary<string, ScoreCell>? Row
+        {
+            get => _row;
+            set => _row = value;
+        }
+    }
+}

@@ -1,0 +1,38 @@
+using Ordo.Client;
+
+namespace Ordo.Olympics.Scores;
+
+/// <summary>The store of <c>--store replicated</c>: every server applies the cluster's log to its own copy.</summary>
+/// <param name="pullInterval">How long reads are served from a cache. With null they see each applied change.</param>
+internal sealed class ReplicatedScoreStore(IReplica<Scoreboard> board, TimeSpan? pullInterval, TimeProvider time)
+    : IScoreStore
+{
+    private volatile Cache? _cache;
+
+    public ValueTask<IReadOnlyDictionary<string, ScoreCell>?> ReadAsync(string row)
+    {
+        if (pullInterval is null)
+        {
+            return new(board.Read(state => state.Rows.GetValueOrDefault(row)));
+        }
+
+        var cache = _cache;
+        if (cache is null || time.GetElapsedTime(cache.CreatedAt) >= pullInterval)
+        {
+            cache = new Cache(board.Read(state => state.Rows.ToDictionary()), time.GetTimestamp());
+            _cache = cache;
+        }
+
+        return new(cache.Rows.GetValueOrDefault(row));
+    }
+
+    public async Task WriteAsync(ScoreChange change)
+    {
+        await board.SubmitAsync(change);
+        _cache = null; // A client sees its own writes at the same front end.
+    }
+
+    public ValueTask<Scoreboard> ReadBoardAsync() => new(board.Read(state => state.Clone()));
+
+    private sealed record Cache(Dictionary<string, IReadOnlyDictionary<string, ScoreCell>> Rows, long CreatedAt);
+}

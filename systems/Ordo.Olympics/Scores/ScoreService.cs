@@ -1,0 +1,109 @@
+using System.Security.Cryptography;
+using System.Text;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Ordo.Olympics.Api;
+using Ordo.Olympics.Core;
+
+namespace Ordo.Olympics.Scores;
+
+/// <summary>Validates and authenticates the score and medal requests of a front end or of the database.</summary>
+/// <param name="secret">The secret that Cacofonix sends with every update.</param>
+internal sealed class ScoreService(IScoreStore store, string secret, TimeProvider time)
+{
+    public const long MaxScore = 999_999_999_999;
+
+    /// <summary>The time of an update, in Unix seconds, is less than this.</summary>
+    public const double MaxUnixSeconds = 1e11;
+
+    /// <summary>Delays the response to a wrong secret, without delaying other clients.</summary>
+    private static readonly TimeSpan WrongSecretDelay = TimeSpan.FromSeconds(0.5);
+
+    private readonly byte[] _secret = SHA256.HashData(Encoding.UTF8.GetBytes(secret));
+
+    public static IReadOnlyList<string> Teams { get; } = ["Gaul", "Rome"];
+    public static IReadOnlyList<string> Events { get; } = ["Luge", "Stone Curling", "Stone Skating"];
+    public static IReadOnlyList<string> Medals { get; } = ["Bronze", "Silver", "Gold"];
+
+    /// <exception cref="RequestFailedException">There is no such event.</exception>
+    public static string EnsureValidEvent(string eventName) =>
+        Events.Contains(eventName) ? eventName : throw new RequestFailedException($"Invalid game '{eventName}'");
+
+    /// <summary>Formats the values of a row and the times of their last updates, with 0 for never.</summary>
+    public static (JsonObject Values, JsonObject Times) FormatRow(
+        IReadOnlyList<string> columns,
+        IReadOnlyDictionary<string, ScoreCell>? row
+    )
+    {
+        var (values, times) = (new JsonObject(), new JsonObject());
+        foreach (var column in columns)
+        {
+            var cell = row?.GetValueOrDefault(column);
+            values[column] = cell?.Value ?? 0;
+            times[column] = cell?.Time is { } time ? time : 0;
+        }
+
+        return (values, times);
+    }
+
+    public async ValueTask<JsonObject> GetMedalTallyAsync(string team) =>
+        ToResponse("medals", Medals, await store.ReadAsync(EnsureValidTeam(team)));
+
+    public async ValueTask<JsonObject> GetScoreAsync(string eventName) =>
+        ToResponse("scores", Teams, await store.ReadAsync(EnsureValidEvent(eventName)));
+
+    /// <summary>The board is a JSON string, because the protocol's object keys cannot contain spaces.</summary>
+    public async ValueTask<JsonObject> GetBoardAsync() =>
+        new() { ["board"] = JsonSerializer.Serialize(await store.ReadBoardAsync()) };
+
+    public async ValueTask<JsonObject> AddMedalAsync(string team, string medal, string providedSecret, string timestamp)
+    {
+        await AuthenticateAsync(providedSecret);
+        var column = Medals.FirstOrDefault(known => known.Equals(medal, StringComparison.OrdinalIgnoreCase))
+            ?? throw new RequestFailedException($"Invalid Medal: '{medal}'");
+        var medals = new Dictionary<string, ScoreCell> { [column] = new(1, timestamp) };
+        await store.WriteAsync(new ScoreChange(EnsureValidTeam(team), medals, ScoreChangeKind.Add));
+        return [];
+    }
+
+    public async ValueTask<JsonObject> SetScoreAsync(
+        string eventName,
+        string rome,
+        string gaul,
+        string providedSecret,
+        string timestamp
+    )
+    {
+        await AuthenticateAsync(providedSecret);
+        var scores = new Dictionary<string, ScoreCell>
+        {
+            ["Gaul"] = new(PathArguments.ParseInteger(gaul, MaxScore), timestamp),
+            ["Rome"] = new(PathArguments.ParseInteger(rome, MaxScore), timestamp),
+        };
+        await store.WriteAsync(new ScoreChange(EnsureValidEvent(eventName), scores));
+        return [];
+    }
+
+    /// <exception cref="RequestFailedException">The secret is wrong.</exception>
+    public async ValueTask AuthenticateAsync(string providedSecret)
+    {
+        if (!CryptographicOperations.FixedTimeEquals(SHA256.HashData(Encoding.UTF8.GetBytes(providedSecret)), _secret))
+        {
+            await Task.Delay(WrongSecretDelay, time);
+            throw new RequestFailedException($"Authentication Failed '{providedSecret}'");
+        }
+    }
+
+    private static string EnsureValidTeam(string team) =>
+        Teams.Contains(team) ? team : throw new RequestFailedException($"Invalid team '{team}'");
+
+    private static JsonObject ToResponse(
+        string name,
+        IReadOnlyList<string> columns,
+        IReadOnlyDictionary<string, ScoreCell>? row
+    )
+    {
+        var (values, times) = FormatRow(columns, row);
+        return new JsonObject { [name] = values, ["time"] = times };
+    }
+}

@@ -1,0 +1,174 @@
+using System.Text.Json;
+using Microsoft.AspNetCore.Http;
+using Ordo.Olympics.Api;
+using Ordo.Olympics.Core;
+using Ordo.Olympics.Scores;
+using Ordo.Systems.Hosting;
+
+namespace Ordo.Olympics.Web;
+
+/// <summary>
+/// The scoreboard for a browser: its files, what there is to see, and the buttons of a set that runs on one machine.
+/// </summary>
+/// <param name="controlServer">
+/// Ends a server or starts it again (<see cref="LocalServerController"/>); null where that is nobody's business.
+/// </param>
+internal sealed class ScoreboardEndpoints(
+    IScoreStore store,
+    ServerRegistry registry,
+    MulticastLoop multicast,
+    TimeProvider time,
+    Action<string, string>? controlServer
+)
+{
+    /// <summary>How often it looks whether there is something new, once for all who watch.</summary>
+    private static readonly TimeSpan RefreshInterval = TimeSpan.FromMilliseconds(20);
+
+    /// <summary>Whoever hears nothing for longer knows that this server is gone.</summary>
+    private static readonly TimeSpan LongPollTimeout = TimeSpan.FromSeconds(1);
+
+    /// <summary>A page may go on with any front-end when its own is gone.</summary>
+    private static readonly IReadOnlyDictionary<string, RequestDelegate> StaticFiles = EmbeddedWebFiles.CreateHandlers(
+        typeof(ScoreboardEndpoints).Assembly,
+        prefix: "Web/",
+        connectSources: "http:"
+    );
+
+    private readonly Lock _gate = new();
+    private string _statusJson = "";
+    private string _version = "";
+    private long _refreshedAt;
+    private Task _refreshTask = Task.CompletedTask;
+    private volatile Scoreboard _board = new();
+    private volatile string? _storeError;
+
+    /// <summary>Returns whether a request is for one of the static files of the pages.</summary>
+    public static bool IsPageFile(HttpRequest request) =>
+        request.Path.Value is "/" or "/cacofonix" || StaticFiles.ContainsKey(request.Path.Value ?? "");
+
+    /// <summary>What answers a request of a browser; null where it is none.</summary>
+    public RequestDelegate? FindHandler(HttpRequest request) =>
+        request.Path.Value! switch
+        {
+            "/" => StaticFiles["/scoreboard.html"],
+            "/cacofonix" => StaticFiles["/cacofonix.html"],
+            var path when path.StartsWith("/watch/", StringComparison.Ordinal) => HandleWatchAsync,
+            var path when path.StartsWith("/server/", StringComparison.Ordinal) => HandleServerControlAsync,
+            var path => StaticFiles.GetValueOrDefault(path),
+        };
+
+    /// <summary>Answers with what there is as soon as it is another version than the asker has.</summary>
+    private async Task HandleWatchAsync(HttpContext context)
+    {
+        var clientVersion = context.Request.Path.Value!["/watch/".Length..];
+        var start = time.GetTimestamp();
+        while (GetStatus().Version == clientVersion && time.GetElapsedTime(start) < LongPollTimeout)
+        {
+            await Task.Delay(RefreshInterval, time, context.RequestAborted);
+        }
+
+        var (version, statusJson) = GetStatus();
+        context.Response.Headers.CacheControl = "no-store";
+        context.Response.Headers.AccessControlAllowOrigin = "*";
+        await Results
+            .Text($$"""{"version":"{{version}}","picture":{{statusJson}}}""", "application/json")
+            .ExecuteAsync(context);
+    }
+
+    /// <summary>Somebody has pressed a button: <c>POST /server/kill/ADDRESS</c>, or <c>start</c>.</summary>
+    private async Task HandleServerControlAsync(HttpContext context)
+    {
+        var segments = context.Request.Path.Value!.Split('/');
+        var isAllowed =
+            controlServer is not null
+            && HttpMethods.IsPost(context.Request.Method)
+            && segments.Length == 4
+            && LocalServerController.Actions.Contains(segments[2])
+            && registry.Read(state => state.Servers.ContainsKey(segments[3]));
+        context.Response.StatusCode = isAllowed ? StatusCodes.Status202Accepted : StatusCodes.Status403Forbidden;
+        context.Response.Headers.AccessControlAllowOrigin = "*";
+        if (isAllowed)
+        {
+            controlServer!(segments[2], segments[3]);
+        }
+
+        await context.Response.CompleteAsync();
+    }
+
+    private (string Version, string StatusJson) GetStatus()
+    {
+        lock (_gate)
+        {
+            if (_refreshedAt == 0 || time.GetElapsedTime(_refreshedAt) >= RefreshInterval)
+            {
+                // The page must get its response even while the database hangs, so nothing waits for this.
+                if (_refreshTask.IsCompleted)
+                {
+                    _refreshTask = RefreshBoardAsync();
+                }
+
+                _statusJson = JsonSerializer.Serialize(BuildStatus(), JsonSerializerOptions.Web);
+                _version = $"{_statusJson.GetHashCode(StringComparison.Ordinal):x8}";
+                _refreshedAt = time.GetTimestamp();
+            }
+
+            return (_version, _statusJson);
+        }
+    }
+
+    private async Task RefreshBoardAsync()
+    {
+        try
+        {
+            _board = await store.ReadBoardAsync();
+            _storeError = null;
+        }
+        catch (RequestFailedException error)
+        {
+            _storeError = error.Message;
+        }
+    }
+
+    private object BuildStatus()
+    {
+        var (logRaffle, winners) = multicast.ClusterLogRaffle;
+        var multicastRaffle = multicast.Raffle;
+        var board = _board;
+        var (rows, newest) = (board.Rows, board.LastChange);
+        var (servers, leader) = registry.Read(state =>
+            (RegistryState.SortInRingOrder(state.Servers.Values).ToList(), state.Leader)
+        );
+        return new
+        {
+            registry.IsCurrent,
+            StoreError = _storeError,
+            HasButtons = controlServer is not null,
+            Medals = ScoreService.Teams.ToDictionary(
+                team => team,
+                team => ScoreService.FormatRow(ScoreService.Medals, rows.GetValueOrDefault(team)).Values
+            ),
+            Scores = ScoreService.Events.ToDictionary(
+                eventName => eventName,
+                eventName => ScoreService.FormatRow(ScoreService.Teams, rows.GetValueOrDefault(eventName)).Values
+            ),
+            Newest = newest,
+            Servers = servers.Select(server => new
+            {
+                server.Address,
+                Number = server.FrontEndId,
+                Tier = $"{server.Tier}",
+                IsSilent = server.IsUnresponsive,
+                Clients = server.ClientCount,
+                Offset = server.ClockOffset,
+                Leads = server.Address == leader,
+            }),
+            Orders = new[]
+            {
+                new { Count = multicastRaffle?.RequestCount, Latest = multicastRaffle?.RecentSenders.ToArray() ?? [] },
+                new { Count = (long?)logRaffle.RequestCount, Latest = logRaffle.RecentSenders.ToArray() },
+            },
+            Raffle = multicast.UsesClusterLog ? 1 : 0,
+            Winners = winners,
+        };
+    }
+}

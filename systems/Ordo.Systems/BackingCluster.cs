@@ -1,0 +1,115 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Console;
+using Ordo.Client;
+using Ordo.CommandLine;
+using Ordo.Server;
+using Ordo.Server.Embedded;
+using Ordo.Server.Options;
+using Ordo.Systems.Hosting;
+
+namespace Ordo.Systems;
+
+/// <summary>What a system stands on: a cluster that runs, or a member of its own in this process.</summary>
+public sealed class BackingCluster : IAsyncDisposable
+{
+    private readonly IHost? _embeddedMember;
+
+    private BackingCluster(IOrdoClient client, IHost? member) => (Client, _embeddedMember) = (client, member);
+
+    public IOrdoClient Client { get; }
+
+    /// <summary>Uses a running cluster.</summary>
+    /// <exception cref="CommandException">
+    /// No member answers at the address within <paramref name="timeout"/>.
+    /// </exception>
+    public static async Task<BackingCluster> ConnectAsync(
+        HostAndPort server,
+        TimeSpan timeout,
+        CancellationToken cancellation
+    )
+    {
+        var client = new OrdoClient(new OrdoClientOptions { Endpoints = [$"{server}"], Timeout = timeout });
+        try
+        {
+            await client.DescribeClusterAsync(cancellation);
+            return new BackingCluster(client, member: null);
+        }
+        catch (OrdoException) when (!cancellation.IsCancellationRequested)
+        {
+            await client.DisposeAsync();
+            throw new CommandException(
+                $"no member of a cluster answers at {server}: 'ordo up' shows the address of each (api)."
+            );
+        }
+    }
+
+    /// <summary>Uses a cluster that may come later.</summary>
+    /// <param name="endpoints">Some of its members, as <see cref="OrdoClientOptions.Endpoints"/> has them.</param>
+    public static BackingCluster ForEndpoints(IList<string> endpoints, TimeSpan timeout) =>
+        new(new OrdoClient(new OrdoClientOptions { Endpoints = endpoints, Timeout = timeout }), member: null);
+
+    /// <summary>Starts a member, by itself a cluster of one; its directory may be missing.</summary>
+    /// <exception cref="CommandException">The directory is in use or cannot be used, or a port is taken.</exception>
+    public static async Task<BackingCluster> StartEmbeddedAsync(
+        Action<OrdoMemberOptions> configure,
+        CancellationToken cancellation
+    )
+    {
+        var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings());
+        builder.Services.AddSingleton<IHostLifetime, NoOpHostLifetime>();
+        builder
+            .Logging.AddSimpleConsole(console => console.SingleLine = true)
+            .SetMinimumLevel(LogLevel.Error)
+            .AddFilter("Microsoft.Extensions.Hosting", LogLevel.None);
+        builder.Services.Configure<ConsoleLoggerOptions>(console =>
+            console.LogToStandardErrorThreshold = LogLevel.Trace
+        );
+
+        builder.AddOrdoMember(configure);
+        var host = builder.Build();
+        try
+        {
+            await host.StartAsync(cancellation);
+            return new BackingCluster(host.Services.GetRequiredService<IOrdoClient>(), host);
+        }
+        catch (Exception failure)
+            when (failure is MemberStoppedException or ServerStartException or ConfigurationException)
+        {
+            host.Dispose();
+            throw new CommandException(failure.Message);
+        }
+    }
+
+    /// <summary>Runs what stands on the cluster until it ends, or the member cannot go on.</summary>
+    /// <exception cref="CommandException">The member cannot go on; it has told why on standard error.</exception>
+    public async Task RunAsync(Func<CancellationToken, Task> serve, CancellationToken stop)
+    {
+        var memberStopping = _embeddedMember
+            ?.Services.GetRequiredService<IHostApplicationLifetime>()
+            .ApplicationStopping ?? CancellationToken.None;
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(stop, memberStopping);
+        try
+        {
+            await serve(linked.Token);
+        }
+        catch (OperationCanceledException)
+            when (memberStopping.IsCancellationRequested && !stop.IsCancellationRequested)
+        {
+            throw new CommandException("the member of this server cannot go on, and ends with it.");
+        }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        if (_embeddedMember is null)
+        {
+            await Client.DisposeAsync();
+            return;
+        }
+
+        await _embeddedMember.StopAsync(CancellationToken.None);
+        _embeddedMember.Dispose();
+    }
+}

@@ -1,0 +1,76 @@
+using System.CommandLine;
+using Ordo.Client;
+using Ordo.CommandLine;
+
+namespace Ordo.Systems;
+
+/// <summary>What the verb of every server does alike.</summary>
+public static class ServerCommandHelpers
+{
+    /// <summary>Lets a verb run until Ctrl-C, or until the process ends that started it.</summary>
+    public static void SetServerAction(this CliCommand command, Func<ParseResult, CancellationToken, Task> run)
+    {
+        var childOption = ParentWatcher.CreateOption();
+        command.Add(childOption);
+        command.SetAction(
+            async (parseResult, _) =>
+            {
+                var isChild = parseResult.GetValue(childOption);
+                using var signals = new ShutdownSignals(ignoreTerminalSignals: isChild);
+                using var stop = CancellationTokenSource.CreateLinkedTokenSource(
+                    signals.Token,
+                    ParentWatcher.Watch(isChild)
+                );
+                try
+                {
+                    await run(parseResult, stop.Token);
+                    return 0;
+                }
+                catch (OperationCanceledException) when (stop.IsCancellationRequested)
+                {
+                    return 0;
+                }
+                catch (ChildFailedException failure) when (failure.Exit.HasReportedError)
+                {
+                    return failure.ExitCode;
+                }
+                catch (OrdoException failure)
+                {
+                    throw new CommandException($"the cluster does not do its part: {failure.Message}");
+                }
+            }
+        );
+    }
+
+    /// <summary>The verb <c>client</c>, which asks one server.</summary>
+    public static CliCommand CreateClientCommand(
+        string description,
+        string example,
+        Func<HostAndPort, TextWriter, CancellationToken, Task> runClient
+    )
+    {
+        var host = new Argument<string>("HOST") { Description = "The server's address." };
+        var port = CliOptions.PortArgument("Its port for clients.");
+        var command = new CliCommand("client", description, example) { host, port };
+        command.SetAction(
+            async (parseResult, cancellation) =>
+            {
+                if (
+                    !HostAndPort.TryCreate(
+                        parseResult.GetRequiredValue(host),
+                        $"{parseResult.GetRequiredValue(port)}",
+                        out var server,
+                        out var error
+                    )
+                )
+                {
+                    throw new CommandException(error, CommandException.UsageExitCode);
+                }
+
+                await runClient(server, parseResult.InvocationConfiguration.Output, cancellation);
+                return 0;
+            }
+        );
+        return command;
+    }
+}

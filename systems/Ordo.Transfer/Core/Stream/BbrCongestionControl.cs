@@ -1,0 +1,291 @@
+using Ordo.Primitives;
+
+namespace Ordo.Transfer.Core.Stream;
+
+/// <summary>How much may be on the way, and how fast it may leave, by the congestion control BBR.</summary>
+/// <remarks>
+/// It measures the rate at which data arrives and the shortest round trip, and keeps about their product on the way, so
+/// that random losses do not slow it down and no queue is filled for long (Cardwell et al., "BBR: Congestion-Based
+/// Congestion Control", ACM Queue 2016; draft-cardwell-iccrg-bbr-congestion-control-00). The cycle of eight phases lets
+/// flows that share a link come to equal parts. The pause that looks for a shorter round trip keeps half of the product
+/// on the way (draft-ietf-ccwg-bbr, ProbeRTTCwndGain). Other than BBR as published, the probing phase makes up for
+/// losses: a path that loses a fifth at random would look full at any rate, since a quarter more sent is then no more
+/// delivered. The other phases do not, so that a queue that overflows still empties.
+/// </remarks>
+internal sealed class BbrCongestionControl
+{
+    /// <summary>2/ln 2: the least gain that doubles the rate each round (BBRHighGain).</summary>
+    private const double HighGain = 2.885;
+
+    /// <summary>Room for acknowledgements that come late or together (BBRCwndGain).</summary>
+    private const double CwndGain = 2;
+
+    /// <summary>How many rounds a measured rate counts (BBRBtlBwFilterLen).</summary>
+    private const int BandwidthFilterRounds = 10;
+
+    /// <summary>The path is full when the rate has grown less than a quarter in this many rounds.</summary>
+    private const int FullBandwidthRounds = 3;
+
+    /// <summary>The smallest window, in packets (BBRMinPipeCwnd).</summary>
+    private const int MinPipeCwndPackets = 4;
+
+    /// <summary>What may leave before anything is known, in packets; RFC 6928 has ten.</summary>
+    private const int InitialCwndPackets = 32;
+
+    /// <summary>What leaves at once at most: one message of the system.</summary>
+    private const int MaxSendQuantum = 64 * 1024;
+
+    /// <summary>A little slower than measured, so that no queue grows (BBRPacingMarginPercent).</summary>
+    private const double PacingMargin = 0.99;
+
+    /// <summary>The largest part of lost packets for which the probing phase makes up.</summary>
+    private const double MaxLossCompensation = 0.3;
+
+    private static readonly TimeSpan MinRttFilterLength = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan ProbeRttDuration = TimeSpan.FromMilliseconds(200);
+    private static readonly double[] PacingGainCycle = [1.25, 0.75, 1, 1, 1, 1, 1, 1];
+
+    private readonly WindowedMaxFilter _bandwidthFilter = new(BandwidthFilterRounds);
+    private readonly WindowedMaxFilter _extraAckedFilter = new(BandwidthFilterRounds);
+    private readonly SeededRandom _random;
+    private readonly int _maxDatagramSize;
+    private BbrState _state = BbrState.Startup;
+    private double _pacingGain = HighGain;
+    private double _cwndGain = HighGain;
+    private long _roundCount;
+    private long _nextRoundDelivered;
+    private bool _isRoundStart;
+    private double _fullBandwidth;
+    private int _fullBandwidthCount;
+    private int _cycleIndex;
+    private Instant _cycleStartedAt;
+    private Instant _minRttMeasuredAt;
+    private Instant _probeRttDoneAt = Instant.DistantFuture;
+    private Instant _ackEpochStart;
+    private long _ackEpochAckedBytes;
+    private double _lossRate;
+    private long _cruiseLostBytes;
+    private long _cruiseAckedBytes;
+
+    /// <summary>Begins in the phase that looks for the rate of the path.</summary>
+    /// <param name="maxDatagramSize">The size of a datagram, in bytes.</param>
+    /// <param name="random">Shifts the cycles of several flows against each other.</param>
+    public BbrCongestionControl(int maxDatagramSize, SeededRandom random)
+    {
+        (_maxDatagramSize, _random) = (maxDatagramSize, random);
+        CongestionWindow = InitialCwndPackets * (long)maxDatagramSize;
+    }
+
+    private enum BbrState
+    {
+        Startup,
+        Drain,
+        ProbeBandwidth,
+        ProbeRtt,
+    }
+
+    /// <summary>How many bytes may be on the way.</summary>
+    public long CongestionWindow { get; private set; }
+
+    /// <summary>
+    /// In bytes per microsecond, at first no less than the initial window in a round trip; 0 while nothing is known.
+    /// </summary>
+    public double PacingRate =>
+        PacingMargin
+        * _pacingGain
+        * (
+            _state == BbrState.Startup && MinRttUs > 0
+                ? Math.Max(_bandwidthFilter.Max, InitialCwndPackets * (double)_maxDatagramSize / MinRttUs)
+                : _bandwidthFilter.Max
+        );
+
+    /// <summary>The rate of the path, in bytes per microsecond.</summary>
+    public double BottleneckBandwidth => _bandwidthFilter.Max;
+
+    /// <summary>The shortest round trip, in microseconds; 0 as long as none is known.</summary>
+    public long MinRttUs { get; private set; }
+
+    /// <summary>How many bytes may leave at once: what takes a millisecond.</summary>
+    public int SendQuantum =>
+        (int)
+            Math.Clamp(
+                _bandwidthFilter.Max * 1000,
+                2 * _maxDatagramSize,
+                Math.Max(MaxSendQuantum, 2 * _maxDatagramSize)
+            );
+
+    public void OnAck(in RateSample sample, long bytesInFlight, Instant now)
+    {
+        UpdateRound(sample);
+        if (sample.DeliveryRate > 0 && (!sample.IsAppLimited || sample.DeliveryRate >= _bandwidthFilter.Max))
+        {
+            _bandwidthFilter.Add(_roundCount, sample.DeliveryRate);
+        }
+
+        UpdateAckAggregation(sample.AckedBytes, now);
+        UpdateLossCounters(sample);
+        UpdateState(sample, bytesInFlight, now);
+        UpdateMinRtt(sample.RttUs, bytesInFlight, now);
+        SetCwnd(sample);
+    }
+
+    private void UpdateRound(in RateSample sample)
+    {
+        _isRoundStart = sample.PriorDelivered >= _nextRoundDelivered;
+        if (_isRoundStart)
+        {
+            _nextRoundDelivered = sample.Delivered;
+            _roundCount++;
+        }
+    }
+
+    /// <summary>
+    /// Counts what is acknowledged at once beyond the rate: without room for it the window would stand still between.
+    /// </summary>
+    private void UpdateAckAggregation(long acked, Instant now)
+    {
+        var expected = (long)(_bandwidthFilter.Max * (now.Microseconds - _ackEpochStart.Microseconds));
+        if (_ackEpochAckedBytes <= expected)
+        {
+            (_ackEpochStart, _ackEpochAckedBytes, expected) = (now, 0, 0);
+        }
+
+        _ackEpochAckedBytes += acked;
+        _extraAckedFilter.Add(_roundCount, Math.Min(_ackEpochAckedBytes - expected, CongestionWindow));
+    }
+
+    /// <summary>
+    /// Counts the losses of the phases that send no more than is delivered: those are the path's, and no queue's.
+    /// </summary>
+    private void UpdateLossCounters(in RateSample sample)
+    {
+        if (_state == BbrState.ProbeBandwidth && _pacingGain <= 1)
+        {
+            _cruiseLostBytes += sample.LostBytes;
+            _cruiseAckedBytes += sample.AckedBytes;
+        }
+    }
+
+    private void UpdateState(in RateSample sample, long bytesInFlight, Instant now)
+    {
+        switch (_state)
+        {
+            case BbrState.Startup when CheckFullPipe(sample):
+                EnterState(BbrState.Drain, 1 / HighGain, HighGain);
+                break;
+            case BbrState.Drain when bytesInFlight <= ComputeBdp(1):
+                EnterProbeBandwidth(now);
+                break;
+            case BbrState.ProbeBandwidth when IsNextCyclePhase(sample.LostBytes > 0, bytesInFlight, now):
+                StartCyclePhase((_cycleIndex + 1) % PacingGainCycle.Length, now);
+                break;
+        }
+    }
+
+    private bool CheckFullPipe(in RateSample sample)
+    {
+        if (!_isRoundStart || sample.IsAppLimited)
+        {
+            return false;
+        }
+
+        if (_bandwidthFilter.Max >= _fullBandwidth * 1.25)
+        {
+            (_fullBandwidth, _fullBandwidthCount) = (_bandwidthFilter.Max, 0);
+            return false;
+        }
+
+        return ++_fullBandwidthCount >= FullBandwidthRounds;
+    }
+
+    private bool IsNextCyclePhase(bool hasLoss, long bytesInFlight, Instant now)
+    {
+        var isFullLength = now.Microseconds - _cycleStartedAt.Microseconds > MinRttUs;
+        return _pacingGain switch
+        {
+            > 1 => isFullLength && (hasLoss || bytesInFlight >= ComputeBdp(_pacingGain)),
+            < 1 => isFullLength || bytesInFlight <= ComputeBdp(1),
+            _ => isFullLength,
+        };
+    }
+
+    /// <summary>Begins the cycle anywhere but in the phase that drains.</summary>
+    private void EnterProbeBandwidth(Instant now)
+    {
+        _state = BbrState.ProbeBandwidth;
+        _cwndGain = CwndGain;
+        StartCyclePhase((2 + _random.Next(PacingGainCycle.Length - 1)) % PacingGainCycle.Length, now);
+    }
+
+    private void StartCyclePhase(int cycleIndex, Instant now)
+    {
+        (_cycleIndex, _cycleStartedAt) = (cycleIndex, now);
+        _pacingGain = PacingGainCycle[cycleIndex];
+        if (_pacingGain > 1)
+        {
+            _lossRate =
+                (_lossRate + (_cruiseLostBytes / (double)Math.Max(1, _cruiseLostBytes + _cruiseAckedBytes))) / 2;
+            _pacingGain /= 1 - Math.Min(_lossRate, MaxLossCompensation);
+            (_cruiseLostBytes, _cruiseAckedBytes) = (0, 0);
+        }
+    }
+
+    /// <summary>
+    /// Follows the shortest round trip, and looks for it again when queues may have hidden it for long.
+    /// </summary>
+    private void UpdateMinRtt(long rttUs, long bytesInFlight, Instant now)
+    {
+        var isMinRttExpired = now - _minRttMeasuredAt > MinRttFilterLength;
+        if (rttUs > 0 && (rttUs <= MinRttUs || MinRttUs == 0 || (isMinRttExpired && _state == BbrState.ProbeRtt)))
+        {
+            (MinRttUs, _minRttMeasuredAt) = (rttUs, now);
+        }
+        else if (isMinRttExpired && _state == BbrState.ProbeBandwidth)
+        {
+            EnterState(BbrState.ProbeRtt, 1, 1);
+            _probeRttDoneAt = Instant.DistantFuture;
+        }
+
+        if (_state == BbrState.ProbeRtt)
+        {
+            if (_probeRttDoneAt == Instant.DistantFuture && bytesInFlight <= ProbeRttCwnd + _maxDatagramSize)
+            {
+                _probeRttDoneAt = now + ProbeRttDuration;
+            }
+            else if (now >= _probeRttDoneAt)
+            {
+                _minRttMeasuredAt = now;
+                EnterProbeBandwidth(now);
+            }
+        }
+    }
+
+    private void SetCwnd(in RateSample sample)
+    {
+        var target = (long)(
+            _state == BbrState.ProbeRtt
+                ? ProbeRttCwnd
+                : ComputeBdp(_cwndGain) + (3 * SendQuantum) + _extraAckedFilter.Max
+        );
+        if (_state is BbrState.Startup or BbrState.Drain)
+        {
+            CongestionWindow =
+                CongestionWindow < target || sample.Delivered < InitialCwndPackets * _maxDatagramSize
+                    ? CongestionWindow + sample.AckedBytes
+                    : CongestionWindow;
+        }
+        else
+        {
+            CongestionWindow = Math.Min(CongestionWindow + sample.AckedBytes, target);
+        }
+
+        CongestionWindow = Math.Max(CongestionWindow, MinPipeCwndPackets * _maxDatagramSize);
+    }
+
+    private double ProbeRttCwnd => Math.Max(ComputeBdp(0.5), MinPipeCwndPackets * _maxDatagramSize);
+
+    private double ComputeBdp(double gain) => gain * _bandwidthFilter.Max * MinRttUs;
+
+    private void EnterState(BbrState state, double pacingGain, double cwndGain) =>
+        (_state, _pacingGain, _cwndGain) = (state, pacingGain, cwndGain);
+}

@@ -1,0 +1,196 @@
+using System.Collections.Concurrent;
+using Ordo.Primitives;
+using Ordo.Transfer.Core.Records;
+using Ordo.Transfer.Core.Stream;
+using Ordo.Transfer.Core.Wire;
+using Ordo.Transfer.Keys;
+using Ordo.Transfer.Storage;
+using Ordo.Transfer.Udp;
+
+namespace Ordo.Transfer.Receiving.Fast;
+
+/// <summary>One sender's session: the machine, the stream, and the thread that makes files of it.</summary>
+/// <remarks>
+/// It begins with the first piece, which only somebody sends who has heard the answer to his greeting.
+/// </remarks>
+internal sealed class FastReceiverSession : IDisposable
+{
+    /// <summary>No sender comes so far; what is added to a number below it stays a number.</summary>
+    private const ulong MaxPacketNumber = 1UL << 62;
+
+    /// <summary>
+    /// Replies that the sender has not taken: our senders offer 64 files ahead, and get one or two for each.
+    /// </summary>
+    private const int MaxUnackedReplies = 1024;
+
+    private readonly UdpPort _port;
+    private readonly PartialFileLocks _partialLocks;
+    private readonly DatagramCipher _senderCipher;
+    private readonly DatagramCipher _receiverCipher;
+    private readonly StreamReceiver _streamReceiver;
+    private readonly ConcurrentQueue<FileReply> _replies = new();
+    private readonly SemaphoreSlim _replySlots = new(MaxUnackedReplies);
+    private readonly ByteWriter _payload = new();
+    private readonly StreamRingBuffer _buffer;
+    private readonly IncomingFileWorker _files;
+    private readonly Thread _writerThread;
+    private volatile bool _isClosed;
+    private long _lastWakeOffset;
+    private long _ackedReplyCount;
+
+    /// <summary>Begins a session, with its thread.</summary>
+    public FastReceiverSession(
+        UdpPort port,
+        Inbox inbox,
+        PartialFileLocks partialLocks,
+        IReceiverReporter reporter,
+        FastSessionParameters parameters,
+        Instant now
+    )
+    {
+        (_port, _partialLocks, Parameters) = (port, partialLocks, parameters);
+        _senderCipher = DatagramCipher.ForSender(parameters.Key, parameters.SenderNonce, parameters.ReceiverNonce);
+        _receiverCipher = DatagramCipher.ForReceiver(parameters.Key, parameters.SenderNonce, parameters.ReceiverNonce);
+        _streamReceiver = new StreamReceiver(parameters.ReceiveWindow, now);
+        _buffer = new StreamRingBuffer(parameters.ReceiveWindow);
+        _files = new IncomingFileWorker(parameters.Peer, _buffer, inbox, partialLocks, reporter, EnqueueReply)
+        {
+            OnConsumed = OnStreamConsumed,
+        };
+        _writerThread = new Thread(_files.Run) { Name = "incoming files", IsBackground = true };
+        _writerThread.Start();
+    }
+
+    public FastSessionParameters Parameters { get; }
+
+    /// <summary>When the sender was last heard of.</summary>
+    public Instant LastReceivedAt => _streamReceiver.LastReceivedAt;
+
+    /// <summary>Whether all is done and the sender knows it, or the session makes no sense any more.</summary>
+    public bool CanClose =>
+        _files.IsFaulted || (HasReachedEnd && _replies.IsEmpty && _streamReceiver.AreAllRepliesAcked);
+
+    public Instant Deadline => _streamReceiver.Deadline;
+
+    /// <summary>Whether everything is done on this side.</summary>
+    public bool HasReachedEnd { get; private set; }
+
+    public void Receive(ReadOnlySpan<byte> datagram, DatagramHeader header, Span<byte> buffer, Instant now)
+    {
+        if (
+            header.PacketNumber > MaxPacketNumber
+            || !_senderCipher.TryDecrypt(datagram, DatagramHeader.Size, header.PacketNumber, buffer, out var body)
+            || !DataFrame.TryRead(body, out var frame, out var data)
+        )
+        {
+            return;
+        }
+
+        if (_streamReceiver.Receive((long)header.PacketNumber, frame, data.Length, now, out var duplicateBytes))
+        {
+            _buffer.CopyFrom(frame.Offset + duplicateBytes, data[duplicateBytes..]);
+        }
+    }
+
+    /// <summary>Whether a datagram is the sender's farewell.</summary>
+    public bool IsValidClose(ReadOnlySpan<byte> datagram, DatagramHeader header, Span<byte> buffer) =>
+        _senderCipher.TryDecrypt(datagram, DatagramHeader.Size, header.PacketNumber, buffer, out var body)
+        && body.IsEmpty;
+
+    /// <summary>Does what has gathered: gives the thread what has come, sends what is due.</summary>
+    public void Step(Instant now)
+    {
+        if (_buffer.EndOffset < _streamReceiver.ContiguousOffset)
+        {
+            _buffer.AdvanceEnd(_streamReceiver.ContiguousOffset);
+        }
+
+        _streamReceiver.MarkConsumed(_buffer.StartOffset, now);
+        if (_streamReceiver.AckedReplyCount > _ackedReplyCount)
+        {
+            _replySlots.Release((int)(_streamReceiver.AckedReplyCount - _ackedReplyCount));
+            _ackedReplyCount = _streamReceiver.AckedReplyCount;
+        }
+
+        while (_replies.TryDequeue(out var reply))
+        {
+            HasReachedEnd |= reply.Kind == FileReplyKind.SessionEnded;
+            _streamReceiver.EnqueueReply(reply.ToBytes(), now);
+        }
+
+        _payload.Clear();
+        if (_streamReceiver.TryWriteAck(now, _payload))
+        {
+            SendAck();
+        }
+    }
+
+    /// <summary>
+    /// Ends it; what has come of files that can be resumed stays. The thread of the files ends by itself, perhaps
+    /// later.
+    /// </summary>
+    public void Close()
+    {
+        if (!_isClosed)
+        {
+            _isClosed = true;
+            _buffer.Close();
+            _partialLocks.WakeAll();
+
+            // Whatever the thread of the files still replies, it does not wait for.
+            _replySlots.Release(MaxUnackedReplies);
+        }
+    }
+
+    /// <summary>Whether the thread of the files has ended, so that the session can be disposed of.</summary>
+    public bool WaitForWriterThread(TimeSpan timeout) => _writerThread.Join(timeout);
+
+    public void Dispose()
+    {
+        _senderCipher.Dispose();
+        _receiverCipher.Dispose();
+        _replySlots.Dispose();
+    }
+
+    /// <summary>Called by the thread of the files, which waits here for a sender that takes no replies.</summary>
+    private void EnqueueReply(FileReply reply)
+    {
+        _replySlots.Wait();
+        _replies.Enqueue(reply);
+        Wake();
+    }
+
+    /// <summary>
+    /// Called by the thread of the files: a sender without room waits for the loop to tell him of more.
+    /// </summary>
+    private void OnStreamConsumed(long consumedOffset)
+    {
+        if (consumedOffset - _lastWakeOffset >= Parameters.ReceiveWindow / 4)
+        {
+            _lastWakeOffset = consumedOffset;
+            Wake();
+        }
+    }
+
+    /// <summary>Of a session that is closed nobody waits for news, and the port may be gone.</summary>
+    private void Wake()
+    {
+        if (!_isClosed)
+        {
+            _port.Wake();
+        }
+    }
+
+    private void SendAck()
+    {
+        var number = Parameters.NextPacketNumber();
+        var datagram = _port.GetSendBuffer(
+            DatagramHeader.Size + _payload.Length + _receiverCipher.Overhead,
+            Parameters.Peer
+        );
+        new DatagramHeader(DatagramKind.Ack, Parameters.Id, number).Write(datagram);
+        _payload.WrittenSpan.CopyTo(datagram[DatagramHeader.Size..]);
+        _receiverCipher.Encrypt(datagram, DatagramHeader.Size, number);
+        DatagramHeader.WriteCrc(datagram);
+    }
+}

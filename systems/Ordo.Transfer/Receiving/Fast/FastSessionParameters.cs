@@ -1,0 +1,57 @@
+using Ordo.Primitives;
+using Ordo.Transfer.Core;
+using Ordo.Transfer.Core.Wire;
+using Ordo.Transfer.Keys;
+using Ordo.Transfer.Udp;
+
+namespace Ordo.Transfer.Receiving.Fast;
+
+/// <summary>
+/// All that is kept of a sender from its greeting until its first piece: little, since anybody can greet.
+/// </summary>
+internal sealed class FastSessionParameters
+{
+    private ulong _nextPacketNumber;
+
+    /// <summary>Its number, which nobody guesses.</summary>
+    public required ulong Id { get; init; }
+
+    /// <summary>The how manieth of the port it is.</summary>
+    public required long SequenceNumber { get; init; }
+
+    public required Instant CreatedAt { get; init; }
+
+    public required Peer Peer { get; init; }
+
+    public required Nonce SenderNonce { get; init; }
+
+    /// <summary>The nonce of this side.</summary>
+    public required Nonce ReceiverNonce { get; init; }
+
+    /// <summary>The key of both; null when there is none.</summary>
+    public TransferKey? Key { get; init; }
+
+    /// <summary>How many bytes of the stream it holds.</summary>
+    public required int ReceiveWindow { get; init; }
+
+    /// <summary>
+    /// The number of the next packet to the sender: no two have the same, or they would be sealed alike.
+    /// </summary>
+    public ulong NextPacketNumber() => _nextPacketNumber++;
+
+    /// <summary>Answers a greeting.</summary>
+    public void SendAccept(UdpPort port, int handshakeSize)
+    {
+        var body = new ByteWriter(capacity: 16);
+        new HandshakeResponse(handshakeSize, ReceiveWindow).Write(body);
+        using var cipher = DatagramCipher.ForReceiver(Key, SenderNonce, ReceiverNonce);
+        var number = NextPacketNumber();
+        var datagram = port.GetSendBuffer(Core.Wire.HandshakeResponse.BodyOffset + body.Length + cipher.Overhead, Peer);
+        new DatagramHeader(DatagramKind.Accept, Id, number).Write(datagram);
+        ReceiverNonce.Write(datagram[DatagramHeader.Size..]);
+        SenderNonce.Write(datagram[(DatagramHeader.Size + Nonce.Size)..]);
+        body.WrittenSpan.CopyTo(datagram[Core.Wire.HandshakeResponse.BodyOffset..]);
+        cipher.Encrypt(datagram, Core.Wire.HandshakeResponse.BodyOffset, number);
+        DatagramHeader.WriteCrc(datagram);
+    }
+}

@@ -1,0 +1,371 @@
+using Ordo.Primitives;
+using Ordo.Transfer.Core;
+using Ordo.Transfer.Core.Records;
+using Ordo.Transfer.Storage;
+using Ordo.Transfer.Udp;
+
+namespace Ordo.Transfer.Receiving.Fast;
+
+/// <summary>
+/// Makes files of the records of one session's stream, on its own thread: a slow disk holds up only that session.
+/// </summary>
+internal sealed class IncomingFileWorker
+{
+    /// <summary>Files that are offered and have not had their turn; our senders offer 64.</summary>
+    private const int MaxPendingOffers = 256;
+
+    /// <summary>What is told of the name of a file that is refused, whatever a stranger called it.</summary>
+    private const int MaxReportedNameLength = 255;
+
+    /// <summary>ENOSPC, as exceptions of input and output bear it.</summary>
+    private const int DiskFullErrno = 28;
+
+    private readonly Peer _peer;
+    private readonly StreamRingBuffer _buffer;
+    private readonly Inbox _inbox;
+    private readonly PartialFileLocks _partialLocks;
+    private readonly IReceiverReporter _reporter;
+    private readonly Action<FileReply> _sendReply;
+    private readonly Dictionary<int, IncomingFile> _offeredFiles = [];
+    private readonly HashSet<(string Path, string NameSuffix)> _matchedStoredFiles = [];
+    private readonly RecordReader _records;
+    private readonly Lock _storeLock = new();
+    private bool _isSuperseded;
+    private IncomingFile? _current;
+
+    /// <summary>Makes it; <see cref="Run"/> does the work.</summary>
+    /// <param name="sendReply">Has a reply sent, and the loop look at how much of the stream is taken.</param>
+    public IncomingFileWorker(
+        Peer from,
+        StreamRingBuffer buffer,
+        Inbox inbox,
+        PartialFileLocks partialLocks,
+        IReceiverReporter reporter,
+        Action<FileReply> sendReply
+    )
+    {
+        (_peer, _buffer, _inbox, _partialLocks, _reporter, _sendReply) = (
+            from,
+            buffer,
+            inbox,
+            partialLocks,
+            reporter,
+            sendReply
+        );
+        _records = new RecordReader(buffer) { OnConsumed = position => OnConsumed?.Invoke(position) };
+    }
+
+    /// <summary>Is told how much of the stream is taken.</summary>
+    public Action<long>? OnConsumed { get; init; }
+
+    /// <summary>
+    /// Whether the stream was none of ours, or this side is out of order, so that the session makes no sense.
+    /// </summary>
+    public bool IsFaulted { get; private set; }
+
+    /// <summary>Works until the stream is at its end, or closed.</summary>
+    public void Run()
+    {
+        try
+        {
+            ProcessRecords();
+        }
+#pragma warning disable CA1031 // What escapes from a thread ends the process, and with it the sessions of everybody else. Whatever it is, it ends this session only, and is told.
+        catch (Exception exception)
+#pragma warning restore CA1031
+        {
+            IsFaulted = true;
+            _reporter.Warn(
+                LineSanitizer.Sanitize(
+                    $"the session of {PeerAddress.FormatAddress(_peer)} is ended, which should not happen: {exception.GetType().Name}: {exception.Message}"
+                )
+            );
+        }
+    }
+
+    /// <summary>
+    /// Stores nothing more once this returns: the sender offers it again in another session. Any thread may call it.
+    /// </summary>
+    public void MarkSuperseded()
+    {
+        _buffer.Close();
+        _partialLocks.WakeAll();
+        lock (_storeLock)
+        {
+            _isSuperseded = true;
+        }
+    }
+
+    private void ProcessRecords()
+    {
+        try
+        {
+            _partialLocks.LatestSessions.Register(_peer, this);
+            while (TryReadHeader(out var header) && HandleRecord(header))
+            {
+                // One record after the other.
+            }
+        }
+        finally
+        {
+            _partialLocks.LatestSessions.Unregister(_peer, this);
+            CloseAllFiles();
+        }
+    }
+
+    private bool TryReadHeader(out RecordHeader header)
+    {
+        header = default;
+        if (!_records.TryReadHeader(out var bytes))
+        {
+            return false;
+        }
+
+        IsFaulted = !RecordHeader.TryRead(bytes, out header);
+        return !IsFaulted;
+    }
+
+    /// <returns>Whether there are more records to come.</returns>
+    private bool HandleRecord(RecordHeader header)
+    {
+        if (header.Kind == RecordKind.Content)
+        {
+            return _records.TryReadContent(header.Length, HandleContent);
+        }
+
+        if (!_records.TryReadBody(header.Length, out var body))
+        {
+            return false;
+        }
+
+        switch (header.Kind)
+        {
+            case RecordKind.OfferFile:
+                return HandleOffer(body);
+            case RecordKind.BeginFile:
+                return HandleBeginFile(body);
+            case RecordKind.EndFile:
+                HandleEndFile(body);
+                return true;
+            case RecordKind.AbortFile:
+                _current?.Discard();
+                _current = null;
+                return true;
+            default:
+                _sendReply(new FileReply(FileReplyKind.SessionEnded, FileIndex: 0));
+                return false;
+        }
+    }
+
+    private bool HandleOffer(ReadOnlySpan<byte> body)
+    {
+        if (
+            FileOffer.TryRead(body) is not { } offer
+            || _offeredFiles.Count >= MaxPendingOffers
+            || _offeredFiles.ContainsKey(offer.FileIndex)
+        )
+        {
+            IsFaulted = true;
+            return false;
+        }
+
+        if (_partialLocks.RecentlyStored.FindNameSuffix(offer, _matchedStoredFiles) is { } nameSuffix)
+        {
+            _sendReply(new FileReply(FileReplyKind.Stored, offer.FileIndex, Text: nameSuffix));
+            return true;
+        }
+
+        if (
+            IncomingFile.TryCreate(
+                _inbox,
+                _partialLocks,
+                offer,
+                () => _buffer.IsClosed,
+                out var error,
+                out var peerError
+            )
+            is not { } file
+        )
+        {
+            RejectOffer(offer, error, peerError);
+            return true;
+        }
+
+        _offeredFiles.Add(offer.FileIndex, file);
+        RunFileOperation(file, () =>
+        {
+            if (offer.RequiresReply)
+            {
+                var digest = file.Resume();
+                _sendReply(new FileReply(FileReplyKind.Proceed, offer.FileIndex, file.ResumeOffset, Digest: digest));
+            }
+        });
+        return true;
+    }
+
+    private bool HandleBeginFile(ReadOnlySpan<byte> body)
+    {
+        CloseCurrentFile();
+        if (!BeginFileRecord.TryRead(body, out var record))
+        {
+            IsFaulted = true;
+            return false;
+        }
+
+        // A file that was refused meanwhile is on its way all the same; its records find no place.
+        if (_offeredFiles.Remove(record.FileIndex, out var file))
+        {
+            if (record.StartOffset != 0 && record.StartOffset != file.ResumeOffset)
+            {
+                file.Dispose();
+                IsFaulted = true;
+                return false;
+            }
+
+            _current = file;
+            RunFileOperation(file, () => file.Begin(record.StartOffset));
+        }
+
+        return true;
+    }
+
+    private bool HandleContent(ReadOnlySpan<byte> chunk)
+    {
+        try
+        {
+            IsFaulted = _current is { } file && !file.Write(chunk);
+            return !IsFaulted;
+        }
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
+        {
+            FailFile(_current!, exception);
+            return true;
+        }
+    }
+
+    private void HandleEndFile(ReadOnlySpan<byte> digest)
+    {
+        if (_current is not { } file)
+        {
+            return;
+        }
+
+        var bytes = digest.ToArray();
+        RunFileOperation(file, () =>
+        {
+            string? name;
+            var nameSuffix = "";
+            lock (_storeLock)
+            {
+                if (_isSuperseded)
+                {
+                    return;
+                }
+
+                name = file.Finish(bytes);
+                if (name is not null)
+                {
+                    nameSuffix = name.StartsWith(file.Name, StringComparison.Ordinal) ? name[file.Name.Length..] : "";
+                    _partialLocks.RecentlyStored.Add(file.Offer, bytes, nameSuffix);
+                }
+            }
+
+            if (name is null)
+            {
+                _reporter.OnFileFailed(
+                    FileFailureKind.DigestMismatch,
+                    _peer,
+                    file.Name,
+                    file.Offer.Size,
+                    "it is not what the sender has"
+                );
+                _sendReply(new FileReply(FileReplyKind.DigestMismatch, file.Offer.FileIndex));
+                return;
+            }
+
+            _reporter.OnFileStored(_peer, file.Name, name, file.Offer.Size, isFastMode: true);
+            _sendReply(new FileReply(FileReplyKind.Stored, file.Offer.FileIndex, Text: nameSuffix));
+        });
+        CloseCurrentFile();
+    }
+
+    /// <summary>Does something that the disk may refuse.</summary>
+    private void RunFileOperation(IncomingFile file, Action action)
+    {
+        try
+        {
+            action();
+        }
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
+        {
+            FailFile(file, exception);
+        }
+    }
+
+    private void FailFile(IncomingFile file, Exception exception)
+    {
+        // What the system says names folders of this machine, which are nobody else's business.
+        var isDiskFull = exception is IOException { HResult: DiskFullErrno };
+        _reporter.OnFileFailed(
+            FileFailureKind.WriteFailed,
+            _peer,
+            file.Name,
+            file.Offer.Size,
+            exception.Message.TrimEnd('.')
+        );
+        _sendReply(
+            new FileReply(
+                FileReplyKind.Rejected,
+                file.Offer.FileIndex,
+                Text: isDiskFull ? "its disk is full" : "it cannot be written there"
+            )
+        );
+        _offeredFiles.Remove(file.Offer.FileIndex);
+        _current = _current == file ? null : _current;
+        file.Dispose();
+    }
+
+    private void RejectOffer(FileOffer offer, string error, string peerError)
+    {
+        _reporter.OnFileFailed(
+            FileFailureKind.Rejected,
+            _peer,
+            offer.Path[..Math.Min(offer.Path.Length, MaxReportedNameLength)],
+            offer.Size,
+            error
+        );
+        _sendReply(new FileReply(FileReplyKind.Rejected, offer.FileIndex, Text: peerError));
+    }
+
+    private void ReportInterrupted(IncomingFile file) =>
+        _reporter.OnFileFailed(
+            FileFailureKind.Interrupted,
+            _peer,
+            file.Name,
+            file.Offer.Size,
+            "the transfer broke off"
+        );
+
+    private void CloseCurrentFile()
+    {
+        _current?.Dispose();
+        _current = null;
+    }
+
+    private void CloseAllFiles()
+    {
+        if (_current is { } current)
+        {
+            ReportInterrupted(current);
+        }
+
+        CloseCurrentFile();
+        foreach (var file in _offeredFiles.Values)
+        {
+            ReportInterrupted(file);
+            file.Dispose();
+        }
+
+        _offeredFiles.Clear();
+    }
+}

@@ -1,0 +1,37 @@
+using Ordo.Transfer.Core;
+
+namespace Ordo.Transfer.Receiving.Fast;
+
+/// <summary>Which session of each sender is the latest: only that one stores files.</summary>
+/// <remarks>
+/// A sender that begins another session offers again what it has not heard of. Were the earlier session still storing,
+/// a search for what is stored already could miss it.
+/// </remarks>
+internal sealed class LatestSessionRegistry
+{
+    private readonly Dictionary<Peer, IncomingFileWorker> _latest = [];
+
+    /// <summary>A session begins. When this returns the one before of that sender stores nothing more.</summary>
+    public void Register(Peer from, IncomingFileWorker worker)
+    {
+        IncomingFileWorker? previous;
+        lock (_latest)
+        {
+            _latest.Remove(from, out previous);
+            _latest.Add(from, worker);
+        }
+
+        previous?.MarkSuperseded();
+    }
+
+    public void Unregister(Peer from, IncomingFileWorker worker)
+    {
+        lock (_latest)
+        {
+            if (_latest.TryGetValue(from, out var latest) && latest == worker)
+            {
+                _latest.Remove(from);
+            }
+        }
+    }
+}

@@ -1,0 +1,109 @@
+using Ordo.Primitives;
+using Ordo.Transfer.Core.Classic;
+using Ordo.Transfer.Core.Wire;
+using Ordo.Transfer.Receiving.Fast;
+using Ordo.Transfer.Storage;
+using Ordo.Transfer.Udp;
+
+namespace Ordo.Transfer.Receiving;
+
+/// <summary>Receives files on one port, by one loop that owns the port and the machines of the protocols.</summary>
+internal sealed class FileReceiver : IDisposable
+{
+    /// <summary>How often to look for day-old leftovers of broken transfers, which reads the whole directory.</summary>
+    private static readonly TimeSpan CleanupInterval = TimeSpan.FromHours(1);
+
+    private readonly UdpPort _port;
+    private readonly ClassicReceiverHost _classic;
+    private readonly FastReceiver? _fast;
+    private Instant _nextCleanupAt = MonotonicClock.Now + CleanupInterval;
+    private volatile bool _isStopped;
+
+    /// <summary>Makes it; <see cref="Run"/> starts it.</summary>
+    /// <param name="port">The port, which remains the caller's.</param>
+    /// <param name="fast">What takes all other datagrams; without it those of the fast mode are ignored.</param>
+    public FileReceiver(
+        UdpPort port,
+        Inbox inbox,
+        IReceiverReporter reporter,
+        ClassicReceiverOptions options,
+        FastReceiver? fast = null
+    )
+    {
+        (_port, _fast) = (port, fast);
+        _classic = new ClassicReceiverHost(port, inbox, reporter, options);
+        reporter.OnReady();
+    }
+
+    /// <summary>Receives until <see cref="Stop"/>. It takes the calling thread.</summary>
+    public void Run()
+    {
+        while (!_isStopped)
+        {
+            var deadline = Instant.Min(_classic.StateMachine.Deadline, _fast?.Deadline ?? Instant.DistantFuture);
+            _port.Wait(MonotonicClock.MicrosecondsUntil(Instant.Min(deadline, _nextCleanupAt)));
+            Step(MonotonicClock.Now);
+        }
+    }
+
+    /// <summary>Ends <see cref="Run"/>. Any thread may call it.</summary>
+    public void Stop()
+    {
+        _isStopped = true;
+        _port.Wake();
+    }
+
+    public void Dispose()
+    {
+        _fast?.Dispose();
+        _classic.Dispose();
+    }
+
+    private void Step(Instant now)
+    {
+        _classic.ProcessWriteResults(now);
+        for (int count; !_isStopped && (count = _port.Receive()) > 0; )
+        {
+            for (var i = 0; i < count; i++)
+            {
+                HandleDatagram(now, i);
+            }
+
+            _port.Flush();
+            now = MonotonicClock.Now;
+            Tick(now);
+        }
+
+        Tick(now);
+        _port.Flush();
+    }
+
+    private void HandleDatagram(Instant now, int index)
+    {
+        var datagram = _port.GetReceivedDatagram(index, out var from);
+        if (!DatagramHeader.IsFastMode(datagram))
+        {
+            _classic.StateMachine.FastSessionCount = _fast?.EstablishedCount ?? 0;
+            _classic.StateMachine.Receive(now, from, datagram);
+        }
+        else if (_fast is not null)
+        {
+            if (_fast.Receive(now, from, datagram))
+            {
+                _classic.StateMachine.HandOffToFastMode(from);
+            }
+        }
+    }
+
+    private void Tick(Instant now)
+    {
+        _classic.ProcessWriteResults(now);
+        _classic.StateMachine.Tick(now);
+        _fast?.Tick(now);
+        if (now >= _nextCleanupAt)
+        {
+            _nextCleanupAt = now + CleanupInterval;
+            _classic.RemoveStalePartialFiles();
+        }
+    }
+}

@@ -1,0 +1,93 @@
+using Ordo.CommandLine;
+using Ordo.Transfer.Core;
+using Ordo.Transfer.Core.Classic;
+using Ordo.Transfer.Udp;
+
+namespace Ordo.Transfer.Receiving;
+
+/// <summary>Prints a line of JSON for each file that is stored or given up.</summary>
+internal sealed class JsonReceiverReporter(Action<string> print, Action<string> warn) : IReceiverReporter
+{
+    private const string DroppedEventName = "dropped";
+
+    public void OnReady()
+    {
+        // Only files have lines.
+    }
+
+    public void OnClassicEvent(ClassicSessionEvent sessionEvent, Peer from, ClassicStartMessage start, long received)
+    {
+        // Whoever begins something else before a byte has come has changed his mind, which is nobody's file.
+        if (
+            sessionEvent == ClassicSessionEvent.TimedOut
+            || (sessionEvent == ClassicSessionEvent.Replaced && received > 0)
+        )
+        {
+            var reason =
+                sessionEvent == ClassicSessionEvent.TimedOut
+                    ? "its sender says nothing any more"
+                    : "its sender has begun another";
+            print(
+                JsonText.Serialize(
+                    new
+                    {
+                        @event = DroppedEventName,
+                        name = start.Name,
+                        received,
+                        size = start.TotalSize,
+                        from = $"{from.FormatAddress()}:{from.Port}",
+                        reason,
+                    }
+                )
+            );
+        }
+    }
+
+    public void OnFileStored(Peer from, string requestedName, string name, long size, bool isFastMode) =>
+        print(
+            JsonText.Serialize(
+                new
+                {
+                    @event = "stored",
+                    name,
+                    asked = requestedName,
+                    size,
+                    from = $"{from.FormatAddress()}:{from.Port}",
+                }
+            )
+        );
+
+    public void OnFileFailed(FileFailureKind kind, Peer from, string requestedName, long size, string reason)
+    {
+        print(
+            JsonText.Serialize(
+                new
+                {
+                    @event = GetEventName(kind),
+                    name = requestedName,
+                    size,
+                    from = $"{from.FormatAddress()}:{from.Port}",
+                    reason,
+                }
+            )
+        );
+        if (kind != FileFailureKind.Interrupted)
+        {
+            Warn(kind.FormatMessage(from, requestedName, reason));
+        }
+    }
+
+    /// <summary>The line that stands for lines nobody has read in time.</summary>
+    public static string FormatDropNotice(long lines) => JsonText.Serialize(new { @event = "lost", lines });
+
+    private static string GetEventName(FileFailureKind kind) =>
+        kind switch
+        {
+            FileFailureKind.Rejected => "refused",
+            FileFailureKind.WriteFailed => "failed",
+            FileFailureKind.DigestMismatch => "damaged",
+            _ => DroppedEventName,
+        };
+
+    public void Warn(string line) => warn(line);
+}

@@ -1,0 +1,188 @@
+using System.Security.Cryptography;
+using Ordo.CommandLine;
+using Ordo.Transfer.Core;
+using Ordo.Transfer.Core.Wire;
+using Ordo.Transfer.Keys;
+using Ordo.Transfer.Udp;
+
+namespace Ordo.Transfer.Sending.Fast;
+
+/// <summary>Asks a receiver for a session, and finds the largest datagrams that pass the way there.</summary>
+/// <remarks>
+/// It greets with several sizes at once: the largest that is answered passes (as in RFC 8899, without a search of its
+/// own).
+/// </remarks>
+/// <param name="port">The port, which belongs to the calling thread.</param>
+internal sealed class HandshakeInitiator(UdpPort port, Peer receiver, FastSendOptions options)
+{
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(300);
+
+    /// <summary>
+    /// A refusal bears no seal: with a key it counts when the receiver itself has said nothing for so long.
+    /// </summary>
+    private static readonly TimeSpan RejectionGracePeriod = TimeSpan.FromSeconds(2);
+
+    private readonly byte[] _decryptBuffer = new byte[UdpPort.MaxDatagramSize];
+    private readonly Nonce _nonce = Nonce.Read(RandomNumberGenerator.GetBytes(Nonce.Size));
+    private ulong _nextPacketNumber;
+    private string _timeoutReason = "nobody answers";
+    private string? _rejectionMessage;
+
+    /// <summary>Greets until there is a session.</summary>
+    /// <exception cref="CommandException">The receiver refuses, or says nothing.</exception>
+    /// <exception cref="OperationCanceledException">It was ended.</exception>
+    public FastSenderSession Run(CancellationToken stop)
+    {
+        using var cipher = DatagramCipher.ForHandshake(options.Key, _nonce);
+        var startedAt = MonotonicClock.Now;
+        for (var nextSendAt = startedAt; ; )
+        {
+            stop.ThrowIfCancellationRequested();
+            var now = MonotonicClock.Now;
+            if (now - startedAt > options.IdleTimeout)
+            {
+                throw new CommandException(
+                    _rejectionMessage
+                        ?? $"no session at {options.Target}: {_timeoutReason}. Is 'ordo transfer receive' running there?"
+                );
+            }
+
+            if (now >= nextSendAt)
+            {
+                SendHandshakes(cipher);
+                nextSendAt = now + RetryInterval;
+            }
+
+            port.Wait(MonotonicClock.MicrosecondsUntil(nextSendAt));
+            var session = Receive();
+            if (
+                _rejectionMessage is not null
+                && (options.Key is null || (session is null && MonotonicClock.Now - startedAt > RejectionGracePeriod))
+            )
+            {
+                session?.Dispose();
+                throw new CommandException(_rejectionMessage);
+            }
+
+            if (session is not null)
+            {
+                return session;
+            }
+        }
+    }
+
+    private void SendHandshakes(DatagramCipher cipher)
+    {
+        foreach (var size in options.DatagramSizes)
+        {
+            var datagram = port.GetSendBuffer(size, receiver);
+            datagram.Clear();
+            var number = _nextPacketNumber++;
+            new DatagramHeader(DatagramKind.Handshake, SessionId: 0, number).Write(datagram);
+            new HandshakeRequest(_nonce, options.Key is not null).Write(datagram);
+            datagram[HandshakeRequest.BodyOffset] = HandshakeRequest.ProtocolVersion;
+            cipher.Encrypt(datagram, HandshakeRequest.BodyOffset, number);
+            DatagramHeader.WriteCrc(datagram);
+
+            // Each by itself: one that is too large for the link would take its neighbours with it.
+            port.Flush();
+        }
+    }
+
+    /// <summary>Reads answers; of several, that to the largest datagram counts.</summary>
+    private FastSenderSession? Receive()
+    {
+        FastSenderSession? session = null;
+        for (int count; (count = port.Receive()) > 0; )
+        {
+            for (var i = 0; i < count; i++)
+            {
+                var datagram = port.GetReceivedDatagram(i, out var from);
+                if (from == receiver && DatagramHeader.TryRead(datagram, out var header))
+                {
+                    session = HandleDatagram(datagram, header, session);
+                }
+            }
+        }
+
+        return session;
+    }
+
+    private FastSenderSession? HandleDatagram(
+        ReadOnlySpan<byte> datagram,
+        DatagramHeader header,
+        FastSenderSession? session
+    )
+    {
+        if (
+            header.Kind == DatagramKind.Reject
+            && datagram.Length == DatagramHeader.Size + Nonce.Size + 1
+            && Nonce.Read(datagram[DatagramHeader.Size..]) == _nonce
+        )
+        {
+            HandleRejection((RejectionReason)datagram[^1]);
+            return session;
+        }
+
+        if (
+            header.Kind != DatagramKind.Accept
+            || datagram.Length <= HandshakeResponse.BodyOffset
+            || Nonce.Read(datagram[(DatagramHeader.Size + Nonce.Size)..]) != _nonce
+        )
+        {
+            return session;
+        }
+
+        var receiverNonce = Nonce.Read(datagram[DatagramHeader.Size..]);
+        var cipher = DatagramCipher.ForReceiver(options.Key, _nonce, receiverNonce);
+        if (
+            !cipher.TryDecrypt(
+                datagram,
+                HandshakeResponse.BodyOffset,
+                header.PacketNumber,
+                _decryptBuffer,
+                out var body
+            )
+            || !HandshakeResponse.TryRead(body, out var response)
+            || !options.DatagramSizes.Contains(response.HandshakeSize)
+        )
+        {
+            cipher.Dispose();
+            return session;
+        }
+
+        if (session is not null && (session.Id != header.SessionId || session.DatagramSize >= response.HandshakeSize))
+        {
+            cipher.Dispose();
+            return session;
+        }
+
+        session?.Dispose();
+        return new FastSenderSession(
+            header.SessionId,
+            response,
+            DatagramCipher.ForSender(options.Key, _nonce, receiverNonce),
+            cipher
+        );
+    }
+
+    private void HandleRejection(RejectionReason reason)
+    {
+        if (reason == RejectionReason.Busy)
+        {
+            _timeoutReason = "the receiver has as many transfers as it may";
+            return;
+        }
+
+        _rejectionMessage = reason switch
+        {
+            RejectionReason.VersionMismatch =>
+                $"the receiver at {options.Target} speaks another version of the fast mode: send with --classic, or bring both to one version.",
+            RejectionReason.KeyRequired =>
+                $"the receiver at {options.Target} asks for a key: give --key-file, the same as there.",
+            RejectionReason.KeyMismatch =>
+                $"the receiver at {options.Target} has no key, or another one: both sides need the same --key-file.",
+            _ => _rejectionMessage,
+        };
+    }
+}

@@ -1,0 +1,343 @@
+using System.Security.Cryptography;
+using Ordo.CommandLine;
+using Ordo.Transfer.Core.Records;
+
+namespace Ordo.Transfer.Sending.Fast;
+
+/// <summary>Reads the files of a session, one after the other, and writes them as records into its stream.</summary>
+/// <remarks>
+/// It runs on a thread of its own, which waits for room in the stream and for the receiver's replies.
+/// </remarks>
+/// <param name="wake">Tells the loop that the stream has grown.</param>
+internal sealed class OutgoingFileWorker(
+    IReadOnlyList<SendItem> items,
+    SendResults results,
+    StreamRingBuffer buffer,
+    Action wake
+)
+{
+    /// <summary>
+    /// How many files are offered before their turn, so that the receiver's word on them is there when it comes.
+    /// </summary>
+    private const int OfferLookahead = 64;
+
+    /// <summary>How often a file is sent from its start, when it is changed meanwhile.</summary>
+    private const int MaxAttempts = 2;
+
+    /// <summary>How much of a file is read at once.</summary>
+    private const int ReadSize = 4 * RecordHeader.MaxContentSize;
+
+    private readonly byte[] _chunk = GC.AllocateUninitializedArray<byte>(ReadSize);
+    private readonly Dictionary<int, FileOffer> _offers = [];
+    private readonly RecordWriter _records = new(buffer, wake);
+    private readonly ProgressTracker _progress = new();
+    private readonly Queue<(long StreamOffset, int FileIndex)> _unsentEndRecords = new();
+    private int _currentFileIndex = -1;
+
+    /// <summary>What became of sending a file.</summary>
+    private enum SendOutcome
+    {
+        /// <summary>It is sent to its end, or its fate is known otherwise.</summary>
+        Done,
+
+        /// <summary>It was changed while it was read: what was sent of it is none of its contents.</summary>
+        FileChanged,
+
+        /// <summary>The stream is closed.</summary>
+        StreamClosed,
+    }
+
+    /// <summary>
+    /// The file whose bytes are being acknowledged, how many of them are, and its size. The loop calls it.
+    /// </summary>
+    public (SendItem Item, long AckedBytes, long Size) GetProgress()
+    {
+        var acknowledged = buffer.StartOffset;
+        var checkpoint = _progress.AdvanceTo(acknowledged);
+        return (items[checkpoint.FileIndex], checkpoint.GetAckedBytes(acknowledged), checkpoint.FileSize);
+    }
+
+    /// <summary>Sends what is not settled yet. It ends early when the stream is closed.</summary>
+    public void Run()
+    {
+        if (TrySendAll())
+        {
+            _records.Write(RecordKind.EndSession, []);
+        }
+
+        RemoveSentEndRecords();
+        foreach (var (_, fileIndex) in _unsentEndRecords)
+        {
+            results.SetSentOffer(fileIndex, null);
+        }
+    }
+
+    /// <returns>False when the stream is closed.</returns>
+    private bool TrySendAll()
+    {
+        var next = 0;
+        for (var fileIndex = 0; fileIndex < items.Count; fileIndex++)
+        {
+            for (; next < Math.Min(items.Count, fileIndex + OfferLookahead); next++)
+            {
+                _ = TryOffer(next);
+            }
+
+            if (_offers.TryGetValue(fileIndex, out var offer) && !Send(offer))
+            {
+                return false;
+            }
+        }
+
+        for (var fileIndex = 0; fileIndex < items.Count; fileIndex++)
+        {
+            if (!AwaitResultOrResend(fileIndex))
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
+
+    /// <summary>
+    /// Waits for the receiver's word on a file that was sent, and sends it once more when it arrived damaged.
+    /// </summary>
+    /// <returns>False when the stream is closed.</returns>
+    private bool AwaitResultOrResend(int fileIndex)
+    {
+        if (
+            !_offers.ContainsKey(fileIndex)
+            || !results.WaitForResult(fileIndex)
+            || TryOffer(fileIndex) is not { } offer
+        )
+        {
+            return true;
+        }
+
+        if (!Send(offer))
+        {
+            return false;
+        }
+
+        if (results.WaitForResult(fileIndex))
+        {
+            results.MarkFailed(fileIndex, "it arrived damaged twice: is it being changed?");
+        }
+
+        return true;
+    }
+
+    /// <returns>Null when there is nothing to offer.</returns>
+    private FileOffer? TryOffer(int fileIndex)
+    {
+        if (results.IsCompleted(fileIndex))
+        {
+            return null;
+        }
+
+        try
+        {
+            var item = items[fileIndex];
+            using var source = SourceFile.Open(item.Path);
+            var offer = new FileOffer(fileIndex, item.Name, source.Length, source.ModifiedMs);
+            if (results.GetSentOffer(fileIndex) is { } sent && sent == offer with { Digest = sent.Digest })
+            {
+                offer = sent;
+            }
+
+            _offers[fileIndex] = offer;
+            results.SetSize(fileIndex, offer.Size);
+            return _records.Write(offer) ? offer : null;
+        }
+        catch (CommandException exception)
+        {
+            results.MarkFailed(fileIndex, exception.Message);
+            return null;
+        }
+    }
+
+    /// <summary>Sends a file, and once more from its start when it was changed meanwhile.</summary>
+    /// <returns>False when the stream is closed.</returns>
+    private bool Send(FileOffer offer)
+    {
+        for (var attempt = 1; ; attempt++)
+        {
+            var outcome = TrySend(offer);
+            if (outcome != SendOutcome.FileChanged)
+            {
+                return outcome == SendOutcome.Done;
+            }
+
+            if (!AbortFile(offer))
+            {
+                return false;
+            }
+
+            if (attempt == MaxAttempts)
+            {
+                results.MarkFailed(
+                    offer.FileIndex,
+                    "it is being changed while it is sent; send it again when it is at rest"
+                );
+                return true;
+            }
+
+            results.ClearProceedReply(offer.FileIndex);
+            if (TryOffer(offer.FileIndex) is not { } newOffer)
+            {
+                return !buffer.IsClosed;
+            }
+
+            offer = newOffer;
+        }
+    }
+
+    private SendOutcome TrySend(FileOffer offer)
+    {
+        var proceedReply = offer.RequiresReply ? results.WaitForProceedReply(offer.FileIndex) : null;
+        if (results.IsCompleted(offer.FileIndex))
+        {
+            return SendOutcome.Done;
+        }
+
+        if (offer.RequiresReply && proceedReply is null)
+        {
+            return SendOutcome.StreamClosed;
+        }
+
+        try
+        {
+            using var source = SourceFile.Open(items[offer.FileIndex].Path);
+            return source.Length == offer.Size && source.ModifiedMs == offer.ModifiedMs
+                ? SendContent(offer, source, proceedReply)
+                : SendOutcome.FileChanged;
+        }
+        catch (CommandException exception)
+        {
+            results.MarkFailed(offer.FileIndex, exception.Message);
+            return InterruptFile(offer, proceedReply) ? SendOutcome.Done : SendOutcome.StreamClosed;
+        }
+    }
+
+    /// <summary>
+    /// Ends a file that cannot be read further: the receiver keeps its part, and sees the end by the next record.
+    /// </summary>
+    private bool InterruptFile(FileOffer offer, FileReply? proceedReply)
+    {
+        if (_currentFileIndex == offer.FileIndex)
+        {
+            _currentFileIndex = -1;
+            return true;
+        }
+
+        return proceedReply is { StartOffset: > 0 }
+            ? _records.Write(new BeginFileRecord(offer.FileIndex, proceedReply.StartOffset))
+            : AbortFile(offer);
+    }
+
+    /// <summary>
+    /// Tells the receiver that the rest of a file does not come; of one that was never begun, everything.
+    /// </summary>
+    private bool AbortFile(FileOffer offer)
+    {
+        var hasStarted = _currentFileIndex == offer.FileIndex;
+        _currentFileIndex = -1;
+        if (hasStarted)
+        {
+            return _records.Write(RecordKind.AbortFile, []);
+        }
+
+        return _records.Write(new BeginFileRecord(offer.FileIndex, StartOffset: 0))
+            && _records.Write(RecordKind.AbortFile, []);
+    }
+
+    private SendOutcome SendContent(FileOffer offer, SourceFile source, FileReply? proceedReply)
+    {
+        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        var position =
+            proceedReply is { StartOffset: > 0 }
+            && proceedReply.StartOffset <= offer.Size
+            && HasMatchingPrefix(source, proceedReply, hash)
+                ? proceedReply.StartOffset
+                : 0;
+        if (position == 0)
+        {
+            hash.GetHashAndReset();
+        }
+
+        if (!BeginFile(offer, position))
+        {
+            return SendOutcome.StreamClosed;
+        }
+
+        while (position < offer.Size)
+        {
+            var chunk = _chunk.AsSpan(0, (int)Math.Min(ReadSize, offer.Size - position));
+            if (!source.TryRead(position, chunk))
+            {
+                return SendOutcome.FileChanged;
+            }
+
+            hash.AppendData(chunk);
+            if (!_records.WriteContent(chunk))
+            {
+                return SendOutcome.StreamClosed;
+            }
+
+            position += chunk.Length;
+            _progress.Add(new ProgressCheckpoint(_records.Position, offer.FileIndex, position, offer.Size));
+            if (results.GetError(offer.FileIndex) is not null)
+            {
+                return AbortFile(offer) ? SendOutcome.Done : SendOutcome.StreamClosed;
+            }
+        }
+
+        return source.IsUnchanged ? EndFile(offer, hash.GetHashAndReset()) : SendOutcome.FileChanged;
+    }
+
+    private bool BeginFile(FileOffer offer, long position)
+    {
+        _currentFileIndex = offer.FileIndex;
+        var isOpen = _records.Write(new BeginFileRecord(offer.FileIndex, position));
+        _progress.Add(new ProgressCheckpoint(_records.Position, offer.FileIndex, position, offer.Size));
+        return isOpen;
+    }
+
+    private SendOutcome EndFile(FileOffer offer, byte[] digest)
+    {
+        _currentFileIndex = -1;
+        results.SetSentOffer(offer.FileIndex, offer with { Digest = digest });
+        var isOpen = _records.WriteEndFile(digest);
+        RemoveSentEndRecords();
+        _unsentEndRecords.Enqueue((_records.Position, offer.FileIndex));
+        return isOpen ? SendOutcome.Done : SendOutcome.StreamClosed;
+    }
+
+    /// <summary>Drops the files whose end has left for the network; the receiver cannot have the others.</summary>
+    private void RemoveSentEndRecords()
+    {
+        while (_unsentEndRecords.TryPeek(out var end) && end.StreamOffset <= buffer.MaxReadOffset)
+        {
+            _unsentEndRecords.Dequeue();
+        }
+    }
+
+    /// <summary>Whether what the receiver has is the beginning of this file. Its digest goes on from there.</summary>
+    private bool HasMatchingPrefix(SourceFile source, FileReply proceedReply, IncrementalHash hash)
+    {
+        for (var position = 0L; position < proceedReply.StartOffset && !buffer.IsClosed; )
+        {
+            var chunk = _chunk.AsSpan(0, (int)Math.Min(ReadSize, proceedReply.StartOffset - position));
+            if (!source.TryRead(position, chunk))
+            {
+                return false;
+            }
+
+            hash.AppendData(chunk);
+            position += chunk.Length;
+        }
+
+        return proceedReply.Digest.Span.SequenceEqual(hash.GetCurrentHash());
+    }
+}

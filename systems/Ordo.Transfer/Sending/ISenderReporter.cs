@@ -1,0 +1,10 @@
+namespace Ordo.Transfer.Sending;
+
+/// <summary>Where a sender tells what happens.</summary>
+internal interface ISenderReporter
+{
+    /// <summary>A line of the published client.</summary>
+    void WriteClassicLine(string line);
+
+    void ReportProgress(string name, long ackedBytes, long size);
+}

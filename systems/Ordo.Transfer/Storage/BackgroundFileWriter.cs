@@ -1,0 +1,249 @@
+using System.Buffers;
+using System.Collections.Concurrent;
+
+namespace Ordo.Transfer.Storage;
+
+/// <summary>What became of a file.</summary>
+/// <param name="Name">The name it got; null when the disk could not take it.</param>
+internal readonly record struct FileWriteResult(long SessionId, string? Name, string? Error);
+
+/// <summary>Writes received files by a thread of its own, so that a slow disk holds up no datagrams.</summary>
+/// <remarks>
+/// One thread tells it what to do, and takes its answers. What waits for the disk is bounded: no file is begun and no
+/// bytes are taken beyond <see cref="MaxQueuedBytes"/>, and a file that was begun can always be finished or dropped. A file
+/// is created with its first bytes, or when it is finished without any: whoever only says that he will send something
+/// costs the disk nothing.
+/// </remarks>
+internal sealed class BackgroundFileWriter : IDisposable
+{
+    /// <summary>
+    /// Bytes that may wait for the disk, orders included: some milliseconds at 1 GB/s, and little memory for a process.
+    /// </summary>
+    public const int MaxQueuedBytes = 8 << 20;
+
+    /// <summary>What an order takes beside its bytes or its name.</summary>
+    public const int RequestOverhead = 64;
+
+    private readonly Inbox _inbox;
+    private readonly Action _wake;
+    private readonly BlockingCollection<WriteRequest> _requests = [];
+    private readonly ConcurrentQueue<FileWriteResult> _results = new();
+    private readonly Dictionary<long, PendingFile> _files = [];
+    private readonly Thread _thread;
+    private long _queuedBytes;
+
+    /// <summary>Starts the thread.</summary>
+    /// <param name="wake">Tells the other thread that there is an answer.</param>
+    public BackgroundFileWriter(Inbox inbox, Action wake)
+    {
+        (_inbox, _wake) = (inbox, wake);
+        _thread = new Thread(Run) { IsBackground = true, Name = "ordo transfer: files" };
+        _thread.Start();
+    }
+
+    private enum RequestKind
+    {
+        Begin,
+        Write,
+        Finish,
+        Discard,
+        RemoveStalePartialFiles,
+    }
+
+    /// <summary>Begins a file.</summary>
+    /// <returns>False when too much waits for the disk.</returns>
+    public bool TryBegin(long sessionId, string name)
+    {
+        var request = new WriteRequest(RequestKind.Begin, sessionId, name, null, 0);
+        if (!HasCapacityFor(request))
+        {
+            return false;
+        }
+
+        Enqueue(request);
+        return true;
+    }
+
+    /// <summary>Takes over the next bytes of a file.</summary>
+    /// <returns>False when too much waits for the disk.</returns>
+    public bool TryWrite(long sessionId, ReadOnlySpan<byte> bytes)
+    {
+        var request = new WriteRequest(RequestKind.Write, sessionId, null, null, bytes.Length);
+        if (!HasCapacityFor(request))
+        {
+            return false;
+        }
+
+        var copy = ArrayPool<byte>.Shared.Rent(bytes.Length);
+        bytes.CopyTo(copy);
+        Enqueue(request with { Bytes = copy });
+        return true;
+    }
+
+    /// <summary>The file is whole: it gets its name, and an answer follows.</summary>
+    public void Finish(long sessionId, string name) =>
+        Enqueue(new WriteRequest(RequestKind.Finish, sessionId, name, null, 0));
+
+    /// <summary>The file is given up and removed. No answer follows, but for one that was on its way.</summary>
+    public void Discard(long sessionId) => Enqueue(new WriteRequest(RequestKind.Discard, sessionId, null, null, 0));
+
+    /// <summary>
+    /// Removes day-old leftovers of broken transfers; when too much waits for the disk, they stay until the next time.
+    /// </summary>
+    public void RemoveStalePartialFiles()
+    {
+        var request = new WriteRequest(RequestKind.RemoveStalePartialFiles, 0, null, null, 0);
+        if (HasCapacityFor(request))
+        {
+            Enqueue(request);
+        }
+    }
+
+    public bool TryDequeueResult(out FileWriteResult result) => _results.TryDequeue(out result);
+
+    /// <summary>Does what was ordered, removes the files that are not whole, and ends the thread.</summary>
+    public void Dispose()
+    {
+        _requests.CompleteAdding();
+        _thread.Join();
+        _requests.Dispose();
+    }
+
+    private void Run()
+    {
+        foreach (var request in _requests.GetConsumingEnumerable())
+        {
+            try
+            {
+                Execute(request);
+            }
+            catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
+            {
+                Fail(request.SessionId, exception.Message);
+            }
+            finally
+            {
+                ReleaseRequest(request);
+            }
+        }
+
+        foreach (var sessionId in new List<long>(_files.Keys))
+        {
+            Discard(_files, sessionId);
+        }
+    }
+
+    private void Execute(WriteRequest request)
+    {
+        if (request.Kind == RequestKind.Begin)
+        {
+            _files.Add(request.SessionId, new PendingFile(request.Name!));
+        }
+        else if (request.Kind == RequestKind.RemoveStalePartialFiles)
+        {
+            _inbox.RemoveStalePartialFiles(DateTime.UtcNow - InboxOptions.StalePartialFileAge);
+        }
+        else if (_files.TryGetValue(request.SessionId, out var file))
+        {
+            // Otherwise it failed before, and was said to.
+            Execute(request, file);
+        }
+    }
+
+    private void Execute(WriteRequest request, PendingFile file)
+    {
+        switch (request.Kind)
+        {
+            case RequestKind.Write:
+                var partial = file.Open(_inbox);
+                partial.Write(file.Length, request.Bytes.AsSpan(0, request.Length));
+                file.Length += request.Length;
+                break;
+            case RequestKind.Finish:
+                var completed = file.Open(_inbox);
+                completed.CanOverwrite = file.Length > 0; // An empty one takes a single datagram, which anybody can forge.
+                var name = _inbox.Publish(completed, file.Name);
+                _files.Remove(request.SessionId);
+                PostResult(new FileWriteResult(request.SessionId, name, null));
+                break;
+            default:
+                Discard(_files, request.SessionId);
+                break;
+        }
+    }
+
+    private void Fail(long sessionId, string error)
+    {
+        Discard(_files, sessionId);
+        PostResult(new FileWriteResult(sessionId, null, error));
+    }
+
+    private void PostResult(FileWriteResult result)
+    {
+        _results.Enqueue(result);
+        _wake();
+    }
+
+    private bool HasCapacityFor(WriteRequest request) =>
+        Interlocked.Read(ref _queuedBytes) + request.Size <= MaxQueuedBytes;
+
+    private void Enqueue(WriteRequest request)
+    {
+        Interlocked.Add(ref _queuedBytes, request.Size);
+        _requests.Add(request);
+    }
+
+    private void ReleaseRequest(WriteRequest request)
+    {
+        if (request.Bytes is not null)
+        {
+            ArrayPool<byte>.Shared.Return(request.Bytes);
+        }
+
+        Interlocked.Add(ref _queuedBytes, -request.Size);
+    }
+
+    private static void Discard(Dictionary<long, PendingFile> files, long sessionId)
+    {
+        if (files.Remove(sessionId, out var file))
+        {
+            file.Delete();
+        }
+    }
+
+    private readonly record struct WriteRequest(
+        RequestKind Kind,
+        long SessionId,
+        string? Name,
+        byte[]? Bytes,
+        int Length
+    )
+    {
+        /// <summary>What it counts against <see cref="MaxQueuedBytes"/>.</summary>
+        public int Size => RequestOverhead + Length + ((Name?.Length ?? 0) * sizeof(char));
+    }
+
+    private sealed class PendingFile(string name)
+    {
+        private PartialFile? _partial;
+
+        public string Name { get; } = name;
+
+        public long Length { get; set; }
+
+        public PartialFile Open(Inbox inbox) =>
+            _partial ??= inbox.CreatePartial(Name, Guid.NewGuid().ToString("N")[..16]);
+
+        public void Delete()
+        {
+            try
+            {
+                _partial?.Delete();
+            }
+            catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
+            {
+                // The directory itself is out of order; a later start removes what is left.
+            }
+        }
+    }
+}

@@ -1,0 +1,83 @@
+namespace Ordo.Workers.Core.Arithmetic;
+
+/// <summary>Arithmetic modulo an odd 64-bit number without divisions (Montgomery 1985).</summary>
+/// <remarks>A residue a is kept as a · 2⁶⁴ mod n, and a product takes three multiplications.</remarks>
+internal readonly struct MontgomeryArithmetic
+{
+    private readonly ulong _modulus;
+    private readonly ulong _inverse;
+    private readonly ulong _rSquared;
+
+    /// <summary>Prepares a modulus; costs one division and about ten multiplications.</summary>
+    /// <param name="modulus">Odd, at least 3.</param>
+    public MontgomeryArithmetic(ulong modulus)
+    {
+        _modulus = modulus;
+        _inverse = ComputeInverse(modulus);
+        One = unchecked(0 - modulus) % modulus;
+
+        // 2¹²⁸ mod n, which carries a number into the form: doubled once and squared six times, 2⁰ becomes 2⁶⁴, in the
+        // form.
+        var power = Double(One);
+        for (var bits = 1; bits < 64; bits *= 2)
+        {
+            power = Multiply(power, power);
+        }
+
+        _rSquared = power;
+    }
+
+    /// <summary>1 in the form.</summary>
+    public ulong One { get; }
+
+    /// <summary>n − 1, which is −1, in the form.</summary>
+    public ulong MinusOne => _modulus - One;
+
+    /// <summary>
+    /// The inverse modulo 2⁶⁴ by Newton's steps: each doubles the bits that are right, which are five at first.
+    /// </summary>
+    public static ulong ComputeInverse(ulong odd)
+    {
+        unchecked
+        {
+            var inverse = (3 * odd) ^ 2;
+            for (var bits = 5; bits < 64; bits *= 2)
+            {
+                inverse *= 2 - (odd * inverse);
+            }
+
+            return inverse;
+        }
+    }
+
+    public ulong ToMontgomeryForm(ulong number) => Multiply(number % _modulus, _rSquared);
+
+    public ulong Multiply(ulong left, ulong right)
+    {
+        var high = Math.BigMul(left, right, out var low);
+        var correction = Math.BigMul(unchecked(low * _inverse), _modulus, out _);
+
+        // Whether it borrows is chance; arithmetic costs less than a branch that is guessed wrong every other time.
+        var borrow = high < correction ? 1UL : 0UL;
+        return unchecked(high - correction + (_modulus & (0 - borrow)));
+    }
+
+    public ulong Power(ulong residue, ulong exponent)
+    {
+        var power = One;
+        for (; exponent != 0; exponent >>= 1)
+        {
+            if ((exponent & 1) != 0)
+            {
+                power = Multiply(power, residue);
+            }
+
+            residue = Multiply(residue, residue);
+        }
+
+        return power;
+    }
+
+    private ulong Double(ulong residue) =>
+        unchecked(residue >= _modulus - residue ? residue - (_modulus - residue) : residue + residue);
+}

@@ -1,0 +1,62 @@
+using System.Text;
+using Ordo.Primitives;
+
+namespace Ordo.Workers.Core.Broker;
+
+/// <summary>Lines as they are sent and as they are shown.</summary>
+internal static class MessageText
+{
+    /// <summary>The acknowledgement of a line.</summary>
+    public const string Acknowledgment = "ack";
+
+    /// <summary>How much of a line is shown on a console; a page of text.</summary>
+    private const int MaxDisplayBytes = 4096;
+
+    private static readonly UTF8Encoding StrictUtf8 = new(
+        encoderShouldEmitUTF8Identifier: false,
+        throwOnInvalidBytes: true
+    );
+
+    public static byte[] Encode(string text) => Encoding.UTF8.GetBytes(text);
+
+    /// <summary>A message as text; null when it is not UTF-8.</summary>
+    public static string? TryDecode(ReadOnlySpan<byte> message)
+    {
+        try
+        {
+            return StrictUtf8.GetString(message);
+        }
+        catch (DecoderFallbackException)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>A text of others for a console, on one line and without control characters.</summary>
+    public static string Sanitize(string text) => LineSanitizer.Sanitize(text);
+
+    /// <summary>Bytes as Python writes them, such as <c>b'isprime 7'</c>.</summary>
+    public static string FormatAsPythonBytes(ReadOnlySpan<byte> bytes)
+    {
+        var quote = bytes.Contains((byte)'\'') && !bytes.Contains((byte)'"') ? '"' : '\'';
+        var text = new StringBuilder("b").Append(quote);
+        foreach (var value in bytes[..Math.Min(bytes.Length, MaxDisplayBytes)])
+        {
+            _ = value switch
+            {
+                (byte)'\t' => text.Append("\\t"),
+                (byte)'\n' => text.Append("\\n"),
+                (byte)'\r' => text.Append("\\r"),
+                (byte)'\\' => text.Append("\\\\"),
+                < (byte)' ' or > (byte)'~' => text.Append("\\x").Append(Convert.ToHexStringLower([value])),
+                _ when value == quote => text.Append('\\').Append(quote),
+                _ => text.Append((char)value),
+            };
+        }
+
+        text.Append(quote);
+        return bytes.Length > MaxDisplayBytes
+            ? text.Append($" and {bytes.Length - MaxDisplayBytes} bytes more").ToString()
+            : text.ToString();
+    }
+}

@@ -1,0 +1,46 @@
+using Ordo.Workers.Core.Arithmetic;
+
+namespace Ordo.Workers.Core.Lines;
+
+/// <summary>
+/// Reads lines of the gRPC client: a text is all behind one blank after the word, numbers stand between any blanks.
+/// </summary>
+internal static class PromptCommandParser
+{
+    private const string UsageMessage = "There is: reverse <text>, split <text>, isprime <number> …, exit";
+    private const string MissingNumberMessage = "A number is missing: isprime <number> …";
+
+    /// <summary>Reads a line; every line means something.</summary>
+    public static PromptCommand Parse(string line)
+    {
+        var trimmed = line.TrimStart();
+        var spaceIndex = trimmed.IndexOf(' ', StringComparison.Ordinal);
+        var (name, rest) =
+            spaceIndex < 0 ? (trimmed.TrimEnd(), "") : (trimmed[..spaceIndex], trimmed[(spaceIndex + 1)..]);
+        return name switch
+        {
+            "" => new PromptCommand.Empty(),
+            "reverse" => new PromptCommand.Reverse(rest),
+            "split" => new PromptCommand.Split(rest),
+            "isprime" => ParseNumbers(rest),
+            "exit" => new PromptCommand.Exit(),
+            _ => new PromptCommand.Invalid(UsageMessage),
+        };
+    }
+
+    private static PromptCommand ParseNumbers(string text)
+    {
+        var numbers = new List<int>();
+        foreach (var token in text.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries))
+        {
+            if (!IntegerParser.TryParse(token, out long number) || number is < int.MinValue or > int.MaxValue)
+            {
+                return new PromptCommand.Invalid($"'{token}' is no whole number from {int.MinValue} to {int.MaxValue}");
+            }
+
+            numbers.Add((int)number);
+        }
+
+        return numbers.Count > 0 ? new PromptCommand.IsPrime(numbers) : new PromptCommand.Invalid(MissingNumberMessage);
+    }
+}

@@ -1,0 +1,44 @@
+using Google.Protobuf;
+using Grpc.Core;
+using Ordo.Workers.Core.Arithmetic;
+using Ordo.Workers.Core.Texts;
+using Ordo.Workers.Grpc.Facade;
+
+namespace Ordo.Workers.Grpc;
+
+/// <summary>
+/// <c>Service</c>: the same work for clients of another implementation (facade.proto is the reference).
+/// </summary>
+internal sealed class CombinedTextService(CancellationToken stopping) : Service.ServiceBase
+{
+    public override Task<Text> reverse(Text request, ServerCallContext context) =>
+        Task.FromResult(new Text { Text_ = TextOperations.Reverse(request.Text_) });
+
+    public override Task<TextSplitResponse> split(TextSplit request, ServerCallContext context)
+    {
+        var parts = GrpcTextSplitter.Split(request.Text, request.Delimiter);
+        return Task.FromResult(new TextSplitResponse { NumParts = parts.Length, Parts = { parts } });
+    }
+
+    public override Task isprime(
+        IAsyncStreamReader<Number> requestStream,
+        IServerStreamWriter<IsPrimeResponse> responseStream,
+        ServerCallContext context
+    ) =>
+        DuplexStreamHandler.RunAsync(
+            requestStream,
+            responseStream,
+            number => CreateResponse(number.Number_),
+            context.CancellationToken,
+            stopping
+        );
+
+    /// <summary>The answer in both forms: field 1 is a number or a text, by client; each skips the other.</summary>
+    internal static IsPrimeResponse CreateResponse(int number)
+    {
+        var text = IsPrimeService.CreateResponse(number);
+        var response = IsPrimeResponse.Parser.ParseFrom(text.ToByteArray());
+        (response.Number, response.Isprime) = (number, Primality.IsPrime(number));
+        return response;
+    }
+}

@@ -1,0 +1,25 @@
+using Grpc.Core;
+using Ordo.Workers.Core.Arithmetic;
+using Ordo.Workers.Grpc.Classic;
+
+namespace Ordo.Workers.Grpc;
+
+/// <summary><c>Isprime</c> (text.proto is the reference).</summary>
+internal sealed class IsPrimeService(CancellationToken stopping) : Isprime.IsprimeBase
+{
+    public override Task isprime(
+        IAsyncStreamReader<isprime_input> requestStream,
+        IServerStreamWriter<isprime_output> responseStream,
+        ServerCallContext context
+    ) =>
+        DuplexStreamHandler.RunAsync(
+            requestStream,
+            responseStream,
+            number => CreateResponse(number.Num),
+            context.CancellationToken,
+            stopping
+        );
+
+    internal static isprime_output CreateResponse(int number) =>
+        new() { Text = Primality.IsPrime(number) ? $"{number} is prime" : $"{number} is not prime" };
+}

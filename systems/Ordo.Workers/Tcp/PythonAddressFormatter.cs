@@ -1,0 +1,14 @@
+using System.Net;
+
+namespace Ordo.Workers.Tcp;
+
+/// <summary>How the lines of the specification write an address: as Python writes the pair.</summary>
+internal static class PythonAddressFormatter
+{
+    /// <summary>For example <c>('127.0.0.1', 7700)</c>.</summary>
+    public static string Format(IPEndPoint address) =>
+        Format($"{(address.Address.IsIPv4MappedToIPv6 ? address.Address.MapToIPv4() : address.Address)}", address.Port);
+
+    /// <summary>For example <c>('127.0.0.1', 7700)</c>.</summary>
+    public static string Format(string host, int port) => $"('{host}', {port})";
+}

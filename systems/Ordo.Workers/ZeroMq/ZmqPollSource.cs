@@ -1,0 +1,19 @@
+namespace Ordo.Workers.ZeroMq;
+
+/// <summary>A socket that a loop waits for.</summary>
+internal sealed class ZmqPollSource(ZmqSocket socket, Action<byte[][]> onMessage)
+{
+    /// <summary>The socket; may be replaced between two messages.</summary>
+    public ZmqSocket Socket { get; set; } = socket;
+
+    public Action<byte[][]> OnMessage { get; } = onMessage;
+
+    /// <summary>Whether its messages wait: they are taken when it is not any more.</summary>
+    public bool IsPaused { get; set; }
+
+    /// <summary>Whether the loop is to turn when something can be sent.</summary>
+    public bool HasPendingSend { get; set; }
+
+    public ZmqPollItem ToPollItem() =>
+        Socket.ToPollItem((short)((IsPaused ? 0 : ZmqPollItem.PollIn) | (HasPendingSend ? ZmqPollItem.PollOut : 0)));
+}

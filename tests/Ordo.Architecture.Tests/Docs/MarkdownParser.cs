@@ -1,0 +1,66 @@
+using System.Text.RegularExpressions;
+
+namespace Ordo.Architecture.Tests.Docs;
+
+/// <summary>What the pages tell a reader to type, and where they send him.</summary>
+internal static partial class MarkdownParser
+{
+    /// <summary>The lines of the blocks that are marked <c>sh</c>, comments taken off, empty ones left out.</summary>
+    public static IEnumerable<string> GetShellCommands(string page) =>
+        ShellBlockRegex()
+            .Matches(page.ReplaceLineEndings("\n"))
+            .SelectMany(block => block.Groups["body"].Value.Split('\n'))
+            .Select(line => CommentRegex().Replace(line, "").Trim())
+            .Where(line => line.Length > 0);
+
+    /// <summary>The verbs behind <c>./ordo</c> in <paramref name="commands"/>, each once.</summary>
+    public static IEnumerable<string> GetOrdoCommandNames(IEnumerable<string> commands) =>
+        commands
+            .SelectMany(command => OrdoCommandRegex().Matches(command))
+            .Select(match => match.Groups["verb"].Value)
+            .Distinct(StringComparer.Ordinal);
+
+    /// <summary>The verbs that the executable's own help lists.</summary>
+    public static IReadOnlyList<string> GetCommandNamesFromHelp(string help)
+    {
+        var section = HelpCommandsSectionRegex().Match(help.ReplaceLineEndings("\n")).Groups["body"].Value;
+        return [.. HelpCommandEntryRegex().Matches(section).Select(entry => entry.Groups["verb"].Value)];
+    }
+
+    /// <summary>The relative targets of the links of a page, without what stands behind <c>#</c>.</summary>
+    public static IEnumerable<string> GetRelativeLinks(string page) =>
+        LinkRegex()
+            .Matches(page)
+            .Select(link => link.Groups["target"].Value.Split('#')[0])
+            .Where(target => target.Length > 0 && !target.Contains("://", StringComparison.Ordinal));
+
+    [GeneratedRegex(
+        @"^```sh\n(?<body>.*?)^```",
+        RegexOptions.Multiline | RegexOptions.Singleline | RegexOptions.ExplicitCapture,
+        RegexDefaults.TimeoutMs
+    )]
+    private static partial Regex ShellBlockRegex();
+
+    [GeneratedRegex(@"(^|\s)#.*$", RegexOptions.ExplicitCapture, RegexDefaults.TimeoutMs)]
+    private static partial Regex CommentRegex();
+
+    [GeneratedRegex(@"(^|[\s(])\./ordo +(?<verb>[a-z]+)", RegexOptions.ExplicitCapture, RegexDefaults.TimeoutMs)]
+    private static partial Regex OrdoCommandRegex();
+
+    [GeneratedRegex(
+        @"^Commands:\n(?<body>( .*\n?)*)",
+        RegexOptions.Multiline | RegexOptions.ExplicitCapture,
+        RegexDefaults.TimeoutMs
+    )]
+    private static partial Regex HelpCommandsSectionRegex();
+
+    [GeneratedRegex(
+        @"^ {1,4}(?<verb>[a-z]+)\b",
+        RegexOptions.Multiline | RegexOptions.ExplicitCapture,
+        RegexDefaults.TimeoutMs
+    )]
+    private static partial Regex HelpCommandEntryRegex();
+
+    [GeneratedRegex(@"\]\((?<target>[^)\s]*)\)", RegexOptions.ExplicitCapture, RegexDefaults.TimeoutMs)]
+    private static partial Regex LinkRegex();
+}

@@ -1,0 +1,179 @@
+using System.Reflection;
+using System.Reflection.Emit;
+
+namespace Ordo.Architecture.Tests.Purity;
+
+/// <summary>
+/// What the types of one namespace take, where only a part of an assembly is to be pure: their signatures, their fields
+/// and locals, and what the bodies of their methods name, compiled lambdas and state machines included. The metadata of
+/// an assembly tells this only for the whole of it.
+/// </summary>
+internal sealed class ILReferenceScanner
+{
+    private const BindingFlags DeclaredMembers =
+        BindingFlags.Public
+        | BindingFlags.NonPublic
+        | BindingFlags.Instance
+        | BindingFlags.Static
+        | BindingFlags.DeclaredOnly;
+
+    private const byte TwoByteOpCodePrefix = 0xFE;
+
+    private static readonly Dictionary<int, OperandType> OperandTypes = typeof(OpCodes)
+        .GetFields()
+        .Select(field => (OpCode)field.GetValue(null)!)
+        .ToDictionary(code => code.Value & 0xFFFF, code => code.OperandType);
+
+    private readonly HashSet<Type> _types = [];
+    private readonly HashSet<string> _members = [];
+
+    private ILReferenceScanner() { }
+
+    /// <summary>Each type that is named, generic ones without their arguments, which are named themselves.</summary>
+    public IReadOnlyCollection<Type> ReferencedTypes => _types;
+
+    /// <summary>The same in the words of <see cref="PurityRules"/>.</summary>
+    public ExternalReferences ReferencedNames =>
+        new(
+            [.. _types.Select(type => type.Assembly.GetName().Name!).Distinct()],
+            [.. _types.Select(GetFullName)],
+            [.. _members]
+        );
+
+    /// <summary>Reads <paramref name="types"/>.</summary>
+    public static ILReferenceScanner Scan(IEnumerable<Type> types)
+    {
+        var scanner = new ILReferenceScanner();
+        foreach (var type in types)
+        {
+            scanner.ScanType(type);
+        }
+
+        return scanner;
+    }
+
+    private static string GetFullName(Type type) => (type.FullName ?? type.Name).Replace('+', '.');
+
+    private void ScanType(Type type)
+    {
+        AddType(type.BaseType);
+        foreach (var inherited in type.GetInterfaces())
+        {
+            AddType(inherited);
+        }
+
+        foreach (var field in type.GetFields(DeclaredMembers))
+        {
+            AddType(field.FieldType);
+        }
+
+        foreach (
+            var method in type.GetMethods(DeclaredMembers).Concat<MethodBase>(type.GetConstructors(DeclaredMembers))
+        )
+        {
+            ScanSignature(method);
+            ScanBody(method);
+        }
+    }
+
+    private void ScanSignature(MethodBase method)
+    {
+        AddType((method as MethodInfo)?.ReturnType);
+        foreach (var parameter in method.GetParameters())
+        {
+            AddType(parameter.ParameterType);
+        }
+    }
+
+    private void ScanBody(MethodBase method)
+    {
+        if (method.GetMethodBody() is not { } body)
+        {
+            return;
+        }
+
+        foreach (var local in body.LocalVariables)
+        {
+            AddType(local.LocalType);
+        }
+
+        var typeArguments = method.DeclaringType!.GetGenericArguments();
+        var methodArguments = method.IsGenericMethodDefinition ? method.GetGenericArguments() : null;
+        foreach (var token in ReadMetadataTokens(body.GetILAsByteArray()!))
+        {
+            AddMember(method.Module.ResolveMember(token, typeArguments, methodArguments)!);
+        }
+    }
+
+    private void AddMember(MemberInfo member)
+    {
+        if (member is Type type)
+        {
+            AddType(type);
+            return;
+        }
+
+        AddType(member.DeclaringType);
+        _members.Add($"{GetFullName(GetTypeDefinition(member.DeclaringType!))}.{member.Name}");
+        AddType((member as FieldInfo)?.FieldType);
+        if (member is MethodBase method)
+        {
+            ScanSignature(method);
+            Array.ForEach(method.IsGenericMethod ? method.GetGenericArguments() : [], AddType);
+        }
+    }
+
+    private void AddType(Type? type)
+    {
+        if (type is null or { IsGenericParameter: true } or { IsFunctionPointer: true })
+        {
+            return;
+        }
+
+        if (type.HasElementType)
+        {
+            AddType(type.GetElementType());
+            return;
+        }
+
+        _types.Add(GetTypeDefinition(type));
+        Array.ForEach(type.GetGenericArguments(), AddType);
+    }
+
+    private static Type GetTypeDefinition(Type type) =>
+        type.IsConstructedGenericType ? type.GetGenericTypeDefinition() : type;
+
+    /// <summary>The tokens of the types and members that a body names.</summary>
+    private static IEnumerable<int> ReadMetadataTokens(byte[] code)
+    {
+        for (var offset = 0; offset < code.Length; )
+        {
+            var isTwoByteOpCode = code[offset] == TwoByteOpCodePrefix;
+            var operand = OperandTypes[isTwoByteOpCode ? (code[offset] << 8) | code[offset + 1] : code[offset]];
+            offset += isTwoByteOpCode ? 2 : 1;
+            if (
+                operand
+                is OperandType.InlineField
+                    or OperandType.InlineMethod
+                    or OperandType.InlineTok
+                    or OperandType.InlineType
+            )
+            {
+                yield return BitConverter.ToInt32(code, offset);
+            }
+
+            offset += GetOperandSize(operand, code, offset);
+        }
+    }
+
+    private static int GetOperandSize(OperandType operand, byte[] code, int offset) =>
+        operand switch
+        {
+            OperandType.InlineNone => 0,
+            OperandType.ShortInlineBrTarget or OperandType.ShortInlineI or OperandType.ShortInlineVar => 1,
+            OperandType.InlineVar => 2,
+            OperandType.InlineI8 or OperandType.InlineR => 8,
+            OperandType.InlineSwitch => 4 + (4 * BitConverter.ToInt32(code, offset)),
+            _ => 4,
+        };
+}

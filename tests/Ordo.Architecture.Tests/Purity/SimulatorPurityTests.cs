@@ -1,0 +1,102 @@
+using Ordo.Architecture.Tests.Layout;
+
+namespace Ordo.Architecture.Tests.Purity;
+
+/// <summary>
+/// The simulator runs the product: the same member, with another disk, network and clock, and none of the machine's
+/// own.
+/// </summary>
+public sealed class SimulatorPurityTests
+{
+    private const string StepMethod = "Ordo.Replication.Member.Turn";
+    private const string EndStepMethod = "Ordo.Replication.Member.EndTurn";
+
+    private static readonly string[] BannedTypePrefixes =
+    [
+        "System.Net.",
+        "System.IO.FileStream",
+        "System.IO.RandomAccess",
+        "System.Threading.Timer",
+        "System.Threading.PeriodicTimer",
+        "Microsoft.AspNetCore.",
+    ];
+
+    [Fact]
+    public void Simulator_steps_the_production_member_without_real_IO_or_timers()
+    {
+        Assert.Empty(FindViolations(ExternalReferences.FromProject("Ordo.Simulation")));
+    }
+
+    [Fact]
+    public void Member_uses_no_network_file_streams_or_timers()
+    {
+        Assert.Empty(FindBannedTypes(ExternalReferences.FromProject("Ordo.Replication")));
+    }
+
+    [Fact]
+    public void System_simulators_use_no_real_IO_or_timers()
+    {
+        var simulators = Project.All.Where(project => project.Name.EndsWith(".Simulator", StringComparison.Ordinal));
+        Assert.NotEmpty(simulators);
+        Assert.All(simulators, simulator =>
+            Assert.Empty(FindBannedTypes(ExternalReferences.FromProject(simulator.Name)))
+        );
+    }
+
+    [Fact]
+    public void Detects_a_simulator_that_bypasses_Member_or_uses_a_socket()
+    {
+        var references = new ExternalReferences(
+            [],
+            ["Ordo.Replication.Member", "System.Net.Sockets.Socket"],
+            ["Ordo.Replication.Member.get_Id"]
+        );
+        Assert.Equal(
+            [
+                $"does not call {StepMethod}",
+                $"does not call {EndStepMethod}",
+                "does not build an Ordo.Replication.Member",
+                "takes System.Net.Sockets.Socket",
+            ],
+            FindViolations(references)
+        );
+        Assert.Empty(
+            FindViolations(
+                new ExternalReferences(
+                    [],
+                    ["Ordo.Replication.Member"],
+                    ["Ordo.Replication.Member..ctor", StepMethod, EndStepMethod]
+                )
+            )
+        );
+    }
+
+    private static IEnumerable<string> FindViolations(ExternalReferences references)
+    {
+        foreach (
+            var method in new[] { StepMethod, EndStepMethod }.Where(method => !references.Members.Contains(method))
+        )
+        {
+            yield return $"does not call {method}";
+        }
+
+        if (
+            !references.Members.Any(member =>
+                member is "Ordo.Replication.Member..ctor" or "Ordo.Replication.Member.Create"
+            )
+        )
+        {
+            yield return "does not build an Ordo.Replication.Member";
+        }
+
+        foreach (var type in FindBannedTypes(references))
+        {
+            yield return $"takes {type}";
+        }
+    }
+
+    private static IEnumerable<string> FindBannedTypes(ExternalReferences references) =>
+        references.Types.Where(type =>
+            BannedTypePrefixes.Any(prefix => type.StartsWith(prefix, StringComparison.Ordinal))
+        );
+}

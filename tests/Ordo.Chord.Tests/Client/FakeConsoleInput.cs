@@ -1,0 +1,42 @@
+using System.Collections.Concurrent;
+
+namespace Ordo.Chord.Tests.Client;
+
+/// <summary>Somebody who types a line when the test says so.</summary>
+internal sealed class FakeConsoleInput : TextReader, IAsyncDisposable
+{
+    private readonly BlockingCollection<string> _lines = [];
+    private TaskCompletionSource _readerIdle = CreateCompletionSource();
+
+    /// <summary>Types a line; the reader waits for it.</summary>
+    public void EnqueueLine(string line)
+    {
+        _readerIdle = CreateCompletionSource();
+        _lines.Add(line);
+    }
+
+    public void Complete() => _lines.CompleteAdding();
+
+    /// <summary>Completes when the reader waits for the next line: it has answered all before.</summary>
+    public Task WaitUntilIdleAsync() =>
+        _readerIdle.Task.WaitAsync(TimeSpan.FromSeconds(20), TestContext.Current.CancellationToken);
+
+    public override string? ReadLine()
+    {
+        if (_lines.Count == 0)
+        {
+            _readerIdle.TrySetResult();
+        }
+
+        return _lines.TryTake(out var line, Timeout.Infinite) ? line : null;
+    }
+
+    public ValueTask DisposeAsync()
+    {
+        Complete();
+        return ValueTask.CompletedTask;
+    }
+
+    private static TaskCompletionSource CreateCompletionSource() =>
+        new(TaskCreationOptions.RunContinuationsAsynchronously);
+}

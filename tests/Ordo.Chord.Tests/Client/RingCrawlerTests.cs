@@ -1,0 +1,136 @@
+using Ordo.Chord.Client;
+using Ordo.Chord.Core;
+using Ordo.Chord.Links;
+using Ordo.Chord.Tests.Hosting;
+using Ordo.Chord.V1;
+using Ordo.Chord.Web;
+using NodeRef = Ordo.Chord.V1.NodeRef;
+
+namespace Ordo.Chord.Tests.Client;
+
+/// <summary>The picture of a ring in which nodes tell what they like.</summary>
+public sealed class RingCrawlerTests
+{
+    private static CancellationToken CancellationToken => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task Node_with_a_wrong_ID_or_invalid_description_is_unresponsive()
+    {
+        await using var wrongIdPeer = await StartPeerAsync(address => CreateDescription(3, address));
+        await using var invalidBitsPeer = await StartPeerAsync(address =>
+            CreateDescription(4, address) with
+            {
+                Bits = 161,
+            }
+        );
+        await using var missingIdPeer = await StartPeerAsync(_ => new FakeDescription(null, 0, 160, 0, []));
+        await using var first = await StartPeerAsync(address =>
+            CreateDescription(1, address) with
+            {
+                Successors =
+                [
+                    CreateNodeRef(2, $"{wrongIdPeer.Address}"),
+                    CreateNodeRef(4, $"{invalidBitsPeer.Address}"),
+                    CreateNodeRef(5, $"{missingIdPeer.Address}"),
+                ],
+            }
+        );
+        using var crawler = new RingCrawler(first.Address);
+        var ring = await crawler.CrawlAsync(CancellationToken);
+        Assert.Equal(
+            [
+                NodeSummary.LiveState,
+                NodeSummary.UnresponsiveState,
+                NodeSummary.UnresponsiveState,
+                NodeSummary.UnresponsiveState,
+            ],
+            ring.Nodes.Select(node => node.State)
+        );
+        Assert.All(ring.Nodes.Skip(1), node => Assert.Null(node.Keys));
+        Assert.Null((await crawler.GetNodeAsync(ring.Nodes[1].Id, CancellationToken))!.Kind);
+    }
+
+    [Fact]
+    public async Task Out_of_range_key_counts_are_clamped()
+    {
+        await using var hugeCountPeer = await StartPeerAsync(address =>
+            CreateDescription(1, address) with
+            {
+                Keys = long.MaxValue,
+            }
+        );
+        await using var negativeCountPeer = await StartPeerAsync(address =>
+            CreateDescription(1, address) with
+            {
+                Keys = -1,
+            }
+        );
+        using var hugeCountCrawler = new RingCrawler(hugeCountPeer.Address);
+        using var negativeCountCrawler = new RingCrawler(negativeCountPeer.Address);
+        Assert.Equal(1L << 40, Assert.Single((await hugeCountCrawler.CrawlAsync(CancellationToken)).Nodes).Keys);
+        Assert.Equal(0, Assert.Single((await negativeCountCrawler.CrawlAsync(CancellationToken)).Nodes).Keys);
+    }
+
+    [Fact]
+    public async Task Duplicate_ID_shows_the_live_node_and_reports_both_addresses()
+    {
+        var unusedAddress = FreeAddress.Allocate();
+        await using var second = await StartPeerAsync(address => CreateDescription(2, address));
+        await using var first = await StartPeerAsync(address =>
+            CreateDescription(1, address) with
+            {
+                Successors = [CreateNodeRef(2, $"{unusedAddress}"), CreateNodeRef(2, $"{second.Address}")],
+            }
+        );
+        using var crawler = new RingCrawler(first.Address);
+        var ring = await crawler.GetRingAsync(CancellationToken);
+        Assert.Equal([$"{first.Address}", $"{second.Address}"], ring.Nodes.Select(node => node.Address));
+        Assert.Contains(
+            $"is claimed by {second.Address} and by {unusedAddress}.",
+            ring.Problem,
+            StringComparison.Ordinal
+        );
+    }
+
+    [Fact]
+    public async Task Classic_only_node_is_reported_as_live_and_classic()
+    {
+        await using var classic = await new FakePeer().StartAsync();
+        await using var first = await StartPeerAsync(address =>
+            CreateDescription(1, address) with
+            {
+                Successors = [CreateNodeRef(2, $"{classic.Address}")],
+            }
+        );
+        using var crawler = new RingCrawler(first.Address);
+        var node = (await crawler.GetRingAsync(CancellationToken)).Nodes[1];
+        Assert.Equal((NodeSummary.LiveState, null, null), (node.State, node.Keys, node.Copies));
+        Assert.Equal(NodeDetails.ClassicKind, (await crawler.GetNodeAsync(node.Id, CancellationToken))!.Kind);
+    }
+
+    private static FakeDescription CreateDescription(int id, string address) =>
+        new(CreateNodeRef(id, address), 1, 160, 0, []);
+
+    private static NodeRef CreateNodeRef(int id, string address) =>
+        new() { Id = RingCodec.ToWire(RingId.FromNumber(id)), Address = address };
+
+    private static Task<FakePeer> StartPeerAsync(Func<string, FakeDescription> describe) =>
+        new FakePeer { OnDescribe = address => describe(address).ToWire() }.StartAsync();
+
+    /// <summary>What a node tells of itself.</summary>
+    private sealed record FakeDescription(NodeRef? Self, long Keys, int Bits, long Copies, NodeRef[] Successors)
+    {
+        public Description ToWire() =>
+            new()
+            {
+                Self = Self,
+                Bits = Bits,
+                Hash = "sha1",
+                Mode = "ring",
+                Replicas = 1,
+                Keys = Keys,
+                Copies = Copies,
+                Successors = { Successors },
+            };
+    }
+}

@@ -1,0 +1,82 @@
+using Ordo.Chord.Core;
+using Ordo.Chord.Core.Keys;
+using Ordo.Chord.Core.Messages;
+using Ordo.Chord.Simulator;
+using Ordo.Chord.Tests.Core.Rings;
+
+namespace Ordo.Chord.Tests.Core.Keys;
+
+/// <summary>Two nodes that hold nearly the same find the difference without telling each other everything.</summary>
+public sealed class RangeSyncTests
+{
+    [Fact]
+    public void Syncing_nearly_identical_stores_transfers_only_the_difference()
+    {
+        var ring = new SimulatedRingHarness(new ChordOptions(IdSpace.Sha1) { ReplicationFactor = 2 });
+        var nodes = StableRingBuilder.Build(ring.World, 2);
+        for (var i = 0; i < 10_000; i++)
+        {
+            var name = new EntryName(IdSpace.Sha1.HashKey($"key {i}"), $"key {i}");
+            var entry = StoreEntry.CreateNextVersion(null, name, "text", (ulong)i + 1, 0);
+            foreach (var node in nodes)
+            {
+                if (node != nodes[i % 2] || i >= 5)
+                {
+                    node.Machine.Store.Merge(entry, default);
+                }
+            }
+        }
+
+        var (digestCount, transferredCount) = (0, 0);
+        ring.World.Network.OnSent = envelope =>
+        {
+            digestCount += envelope.Message switch
+            {
+                CompareRequest request => request.Digests.Count,
+                CompareResponse response => response.Differences.Sum(difference => difference.Summaries?.Count ?? 1),
+                _ => 0,
+            };
+            transferredCount += envelope.Message switch
+            {
+                StoreRequest storeRequest => storeRequest.Entries.Count,
+                FetchResponse fetchResponse => fetchResponse.Entries.Count,
+                _ => 0,
+            };
+        };
+        ring.World.RunFor(TimeSpan.FromSeconds(1.5));
+        Assert.All(nodes, node => Assert.Equal(10_000, node.Machine.Store.LiveKeyCount));
+        Assert.Equal(5, transferredCount);
+        Assert.InRange(digestCount, 1, 2_000);
+    }
+
+    [Fact]
+    public void Empty_node_receives_all_entries_in_bounded_messages()
+    {
+        var ring = new SimulatedRingHarness(new ChordOptions(IdSpace.Sha1) { ReplicationFactor = 2 });
+        var node = ring.CreateNodes(1)[0];
+        for (var i = 0; i < 5_000; i++)
+        {
+            node.Machine.Store.Merge(
+                StoreEntry.CreateNextVersion(
+                    null,
+                    new EntryName(IdSpace.Sha1.HashKey($"{i}"), $"{i}"),
+                    new string('x', 1000),
+                    (ulong)i + 1,
+                    0
+                ),
+                default
+            );
+        }
+
+        var largestMessageBytes = 0;
+        ring.World.Network.OnSent = envelope =>
+            largestMessageBytes = Math.Max(
+                largestMessageBytes,
+                envelope.Message is StoreRequest storeRequest ? storeRequest.Entries.Sum(entry => entry.Size) : 0
+            );
+        var joiner = ring.Join(node);
+        ring.RunUntilStable();
+        Assert.Equal((5_000, 5_000), (node.Machine.Store.LiveKeyCount, joiner.Machine.Store.LiveKeyCount));
+        Assert.InRange(largestMessageBytes, 1, RangeSync.MaxBytesPerMessage);
+    }
+}

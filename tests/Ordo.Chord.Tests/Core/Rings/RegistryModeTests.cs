@@ -1,0 +1,76 @@
+using Ordo.Chord.Core;
+using Ordo.Chord.Core.Messages;
+using Ordo.Chord.Simulator;
+
+namespace Ordo.Chord.Tests.Core.Rings;
+
+/// <summary>Rings whose table comes from a registry (specs/s08).</summary>
+public sealed class RegistryModeTests
+{
+    /// <summary>
+    /// A newcomer hardly gets on, and hears others too late or not at all: whoever asks for a key of its range waits,
+    /// and is never told that it does not exist.
+    /// </summary>
+    [Theory]
+    [InlineData(100, true)]
+    [InlineData(400, true)]
+    [InlineData(700, true)]
+    [InlineData(700, false)]
+    [InlineData(1500, true)]
+    [InlineData(1500, false)]
+    public void Slow_joiner_never_causes_a_false_not_found(int lagMs, bool receivesMessages)
+    {
+        foreach (var seed in TestSeed.GetSeeds(TestRun.ChooseRounds(defaultTier: 2, higherTiers: 8), variableCount: 0))
+        {
+            var ring = new SimulatedRingHarness(
+                new ChordOptions(new IdSpace(16, KeyHashAlgorithm.Sha1)) { UsesRegistry = true },
+                seed
+            );
+            var registry = new SimulatedRegistry(ring.World);
+            var nodes = new List<SimulatedChordNode>();
+            for (var i = 0; i < 4; i++)
+            {
+                nodes.Add(ring.World.AddNode(id: CreateRandomId(ring.World)));
+                registry.Register(nodes[i]);
+            }
+
+            ring.RunUntilStable();
+            var keys = ring.SaveKeys(nodes[0], 40);
+            var joiner = ring.World.AddNode(id: CreateRandomId(ring.World));
+            joiner.Host.ExtraLatency = TimeSpan.FromMilliseconds(lagMs);
+            registry.Register(joiner, receivesMessages);
+            ring.World.Events.ScheduleAfter(TimeSpan.FromSeconds(4), () =>
+                (joiner.Host.ExtraLatency, registry.NodeWithUnreachablePeers) = (TimeSpan.Zero, null)
+            );
+
+            var violations = new List<string>();
+            for (
+                var deadline = ring.World.Now + TimeSpan.FromSeconds(8);
+                ring.World.Now < deadline;
+                ring.World.RunFor(TimeSpan.FromMilliseconds(200))
+            )
+            {
+                foreach (var key in keys)
+                {
+                    foreach (var node in nodes)
+                    {
+                        node.Submit(OperationKind.Get, key, null, outcome =>
+                            violations.AddRange(
+                                outcome.Kind == OutcomeKind.NotFound
+                                    ? [$"seed {seed}, {ring.World.Now}: '{key}' {outcome}"]
+                                    : []
+                            )
+                        );
+                    }
+                }
+            }
+
+            Assert.Empty(violations);
+            ring.RunUntilStable();
+            ring.AssertAllKeysReadable(joiner, keys);
+        }
+    }
+
+    private static RingId CreateRandomId(ChordSimulationWorld world) =>
+        world.Options.IdSpace.FromNumber(world.Random.Next(1 << 16));
+}

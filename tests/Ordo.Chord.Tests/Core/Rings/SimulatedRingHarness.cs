@@ -1,0 +1,99 @@
+using Ordo.Chord.Core;
+using Ordo.Chord.Core.Messages;
+using Ordo.Chord.Simulator;
+
+namespace Ordo.Chord.Tests.Core.Rings;
+
+/// <summary>A ring in simulated time, and what tests ask of it.</summary>
+internal sealed class SimulatedRingHarness(ChordOptions? options = null, ulong seed = 1)
+{
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
+
+    public ChordSimulationWorld World { get; } = new(seed, options ?? new ChordOptions(IdSpace.Sha1));
+
+    /// <summary>What the checkers of the simulator see now; null when nothing is wrong.</summary>
+    public string? Violation
+    {
+        get
+        {
+            var ring = new GlobalRingState(World);
+            return new SingleRingChecker().Validate(ring)
+                ?? new SuccessorListChecker().Validate(ring)
+                ?? new ReplicaPlacementChecker().Validate(ring);
+        }
+    }
+
+    /// <summary>Grows a ring by joins.</summary>
+    public List<SimulatedChordNode> CreateNodes(int count)
+    {
+        var nodes = new List<SimulatedChordNode> { World.AddNode() };
+        nodes[0].CreateRing();
+        for (var i = 1; i < count; i++)
+        {
+            nodes.Add(Join(nodes[0]));
+        }
+
+        RunUntilStable();
+        return nodes;
+    }
+
+    public SimulatedChordNode Join(SimulatedChordNode seedNode, RingId? id = null)
+    {
+        var node = World.AddNode(id: id);
+        node.Join(NodeRef.FromAddress(seedNode.Self.Address));
+        return node;
+    }
+
+    /// <summary>Waits until the ring is whole and every key is where it belongs.</summary>
+    public void RunUntilStable() =>
+        Assert.True(
+            World.RunUntil(
+                () => Violation is null && World.GetNodes().TrueForAll(node => node.IsOnRing),
+                Timeout,
+                PollInterval
+            ),
+            Violation ?? "somebody is on no ring"
+        );
+
+    /// <summary>Does an operation and waits for its outcome.</summary>
+    public OperationOutcome Execute(SimulatedChordNode node, OperationKind kind, string key, string? text = null)
+    {
+        OperationOutcome? outcome = null;
+        node.Submit(kind, key, text, result => outcome = result);
+        World.RunUntil(() => outcome is not null, Timeout, TimeSpan.FromMilliseconds(1));
+        return outcome!;
+    }
+
+    /// <summary>Saves keys and waits until every holder has them.</summary>
+    public List<string> SaveKeys(SimulatedChordNode node, int count)
+    {
+        var keys = new List<string>();
+        for (var i = 0; i < count; i++)
+        {
+            keys.Add($"key {i}");
+            Assert.Equal(OutcomeKind.Success, Execute(node, OperationKind.PutIfAbsent, keys[i], $"text {i}").Kind);
+        }
+
+        RunUntilStable();
+        return keys;
+    }
+
+    /// <summary>Whether each of the saved keys has its text.</summary>
+    public void AssertAllKeysReadable(SimulatedChordNode node, List<string> keys)
+    {
+        for (var i = 0; i < keys.Count; i++)
+        {
+            Assert.Equal(
+                (OutcomeKind.Success, $"text {i}"),
+                (Execute(node, OperationKind.Get, keys[i]) is var result ? (result.Kind, result.Text) : default)
+            );
+        }
+    }
+
+    public SimulatedChordNode FindOwner(string key)
+    {
+        var owner = new GlobalRingState(World).FindOwner(World.Options.IdSpace.HashKey(key));
+        return World.GetNodes().Find(node => node.Self == owner)!;
+    }
+}

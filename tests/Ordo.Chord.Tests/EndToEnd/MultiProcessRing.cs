@@ -1,0 +1,117 @@
+using System.Text.Json;
+using Ordo.CommandLine;
+
+namespace Ordo.Chord.Tests.EndToEnd;
+
+/// <summary>A ring that <c>ordo chord up --json</c> has started.</summary>
+internal sealed class MultiProcessRing : IAsyncDisposable
+{
+    private const int PortsPerNode = 10;
+
+    private readonly TestProcess _upProcess;
+
+    private MultiProcessRing(TestProcess upProcess, JsonElement startupJson)
+    {
+        _upProcess = upProcess;
+        Addresses =
+        [
+            .. startupJson
+                .GetProperty("nodes")
+                .EnumerateArray()
+                .Select(node => node.GetProperty("address").GetString()!),
+        ];
+        WebUrls =
+        [
+            .. startupJson.GetProperty("nodes").EnumerateArray().Select(node => node.GetProperty("page").GetString()!),
+        ];
+        ProcessIds =
+        [
+            .. startupJson
+                .GetProperty("nodes")
+                .EnumerateArray()
+                .Select(node => node.GetProperty("processId").GetInt32()),
+        ];
+    }
+
+    /// <summary>The nodes.</summary>
+    public IReadOnlyList<string> Addresses { get; }
+
+    /// <summary>Their pages.</summary>
+    public IReadOnlyList<string> WebUrls { get; }
+
+    /// <summary>Their processes.</summary>
+    public IReadOnlyList<int> ProcessIds { get; }
+
+    /// <summary>What <c>up</c> has printed.</summary>
+    public IReadOnlyList<string> OutputLines => _upProcess.OutputLines;
+
+    /// <summary>What <c>up</c> has told on standard error.</summary>
+    public IReadOnlyList<string> ErrorLines => _upProcess.ErrorLines;
+
+    /// <summary>Starts a ring below a folder, on ports nobody listens on.</summary>
+    public static async Task<MultiProcessRing> StartAsync(
+        string directory,
+        int nodeCount,
+        params string[] extraArguments
+    )
+    {
+        string[] arguments =
+        [
+            "up",
+            "--json",
+            "--nodes",
+            $"{nodeCount}",
+            "--base-port",
+            $"{AllocateBasePort(nodeCount)}",
+            ParentWatcher.ChildArgument,
+            .. extraArguments,
+        ];
+        return await FromUpProcessAsync(ChordCli.Start(directory, arguments));
+    }
+
+    /// <summary>Starts a ring in a group of processes of its own, as a shell does in a terminal.</summary>
+    public static Task<MultiProcessRing> StartProcessGroupAsync(string directory, int nodeCount) =>
+        FromUpProcessAsync(
+            ChordCli.StartProcessGroup(
+                directory,
+                "up",
+                "--json",
+                "--nodes",
+                $"{nodeCount}",
+                "--base-port",
+                $"{AllocateBasePort(nodeCount)}"
+            )
+        );
+
+    /// <summary>A base port with free ones above it.</summary>
+    public static int AllocateBasePort(int nodeCount) => FreePorts.AllocateRange(PortsPerNode * (nodeCount + 1));
+
+    /// <summary>Asks it to end, and waits.</summary>
+    public Task<int> StopAsync() => _upProcess.StopAsync();
+
+    /// <summary>What it tells of the end of a process; waits for it.</summary>
+    public Task<string> WaitForRestartHintAsync() =>
+        _upProcess.WaitForErrorLineAsync(line => line.Contains("this starts it again", StringComparison.Ordinal));
+
+    /// <summary>Presses Ctrl-C, and waits.</summary>
+    public Task<int> InterruptGroupAsync() => _upProcess.InterruptGroupAsync();
+
+    /// <inheritdoc/>
+    public ValueTask DisposeAsync() => _upProcess.DisposeAsync();
+
+    private static async Task<MultiProcessRing> FromUpProcessAsync(TestProcess upProcess)
+    {
+        try
+        {
+            return new MultiProcessRing(
+                upProcess,
+                JsonDocument.Parse(await upProcess.WaitForOutputLineAsync(_ => true)).RootElement
+            );
+        }
+        catch
+        {
+            await upProcess.DisposeAsync();
+            throw;
+        }
+    }
+}

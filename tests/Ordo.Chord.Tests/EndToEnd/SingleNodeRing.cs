@@ -1,0 +1,42 @@
+using Ordo.Chord.Node;
+using Ordo.Chord.Tests.Hosting;
+using Ordo.CommandLine;
+
+namespace Ordo.Chord.Tests.EndToEnd;
+
+/// <summary>A ring of one node in this process, for verbs that only need somebody to ask.</summary>
+internal sealed class SingleNodeRing : IAsyncDisposable
+{
+    private readonly NodeServer _server;
+
+    private SingleNodeRing(NodeServer server, string address) => (_server, Address) = (server, address);
+
+    /// <summary>Where it listens.</summary>
+    public string Address { get; }
+
+    /// <summary>Starts it.</summary>
+    public static Task<SingleNodeRing> StartAsync() =>
+        TestSetup.RetryAsync(async () =>
+        {
+            var address = FreeAddress.Allocate();
+            try
+            {
+                return new SingleNodeRing(
+                    await NodeServer.StartAsync(
+                        new NodeServerOptions(address),
+                        TextWriter.Null,
+                        _ => { },
+                        TestContext.Current.CancellationToken
+                    ),
+                    address.ToString()
+                );
+            }
+            catch (ListenException failure)
+            {
+                throw new TestSetupException(failure.Message, failure);
+            }
+        });
+
+    /// <inheritdoc/>
+    public ValueTask DisposeAsync() => _server.DisposeAsync();
+}

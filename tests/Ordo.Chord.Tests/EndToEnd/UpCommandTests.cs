@@ -1,0 +1,208 @@
+using System.Diagnostics;
+using System.Globalization;
+using System.Text.Json;
+using Ordo.Chord.Tests.Node;
+using Ordo.Chord.Tests.Registry;
+
+namespace Ordo.Chord.Tests.EndToEnd;
+
+/// <summary>Whole rings of real processes, as a user starts and uses them.</summary>
+[Tier(TestTier.Integration)]
+public sealed class UpCommandTests : IDisposable
+{
+    private readonly TemporaryFolder _directory = new();
+
+    public void Dispose() => _directory.Dispose();
+
+    [Fact]
+    [Tier(TestTier.Default)]
+    public async Task Value_survives_a_crash_of_its_owner()
+    {
+        await using var ring = await MultiProcessRing.StartAsync(_directory.Path, 4);
+        var putOutput = (
+            await RunAsync(["put", "Kazan", "This is text for Kazan", "--node", ring.Addresses[0], "--json"])
+        ).Single();
+        var address = JsonDocument.Parse(putOutput).RootElement.GetProperty("node").GetString()!;
+        var victim = Enumerable.Range(0, 4).Single(i => ring.Addresses[i] == address);
+        UnixProcess.Kill(ring.ProcessIds[victim]);
+
+        var other = ring.Addresses[(victim + 1) % 4];
+        Assert.Equal(["This is text for Kazan"], await RunUntilRecoveredAsync(["get", "Kazan", "--node", other]));
+        Assert.Equal(
+            ["removed"],
+            (await RunAsync(["rm", "Kazan", "--node", other])).Select(line => line.Split(' ')[0])
+        );
+        Assert.Equal(
+            (1, "ordo: there is no text under 'Kazan'."),
+            await RunExpectingErrorAsync(["get", "Kazan", "--node", other])
+        );
+        Assert.Equal(
+            (1, "ordo: there is no text under 'Kazan'."),
+            await RunExpectingErrorAsync(["rm", "Kazan", "--node", other])
+        );
+        Assert.Equal(0, await ring.StopAsync());
+        Assert.Contains(ring.ErrorLines, line =>
+            line.Contains("killed by signal 9", StringComparison.Ordinal)
+            && line.Contains($"chord node {address}", StringComparison.Ordinal)
+        );
+    }
+
+    [Fact]
+    public async Task Registry_ring_reproduces_the_reference_session()
+    {
+        await using var ring = await MultiProcessRing.StartAsync(_directory.Path, 6, "--registry", "5");
+        var registry = $"127.0.0.1:{int.Parse(ring.Addresses[0].Split(':')[1], CultureInfo.InvariantCulture) - 10}";
+        var (exitCode, output, _) = await ChordCli.RunAsync(
+            _directory.Path,
+            $"connect {registry}\nget_info\nconnect {ring.Addresses[3]}\nsave “Kazan” This is text for Kazan\nfind Kazan\nsave \"Kazan\" again\nremove Kazan\nremove Kazan\nfind Kazan\nquit\n",
+            "client"
+        );
+        Assert.Equal(0, exitCode);
+        int[] ids = [24, 26, 2, 16, 31, 25];
+        Assert.Equal<string>(
+            [
+                "> Connected to registry",
+                .. ids.Select((id, i) => $"{(i == 0 ? "> " : "")}{id}: {ring.Addresses[i]}"),
+                "> Connected to node 16",
+                "> True, Kazan is saved in node 24",
+                "> True, Kazan is saved in node 24",
+                $"Address: {ring.Addresses[0]}",
+                "> False, key Kazan already exists",
+                "> True, Kazan is removed from node 24",
+                "> False, the key you are trying to remove doesn't exists",
+                "> False, Kazan does not exist in node 24",
+                "> Shutting down",
+            ],
+            output
+        );
+        Assert.Equal(0, await ring.StopAsync());
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData(" ")]
+    [InlineData("-")]
+    [InlineData("a \"quoted\" 'key'")]
+    [InlineData("línea\nдве 𝄞 \u202e")]
+    public async Task Any_string_is_a_valid_key(string key)
+    {
+        await using var node = await SingleNodeRing.StartAsync();
+        await RunAsync(["put", "--node", node.Address, "--", key, $"text of {key}"]);
+        Assert.Equal($"text of {key}", string.Join('\n', await RunAsync(["get", "--node", node.Address, "--", key])));
+        Assert.Equal(
+            1,
+            (
+                await RunExpectingErrorAsync(["put", "--if-absent", "--node", node.Address, "--", key, "another"])
+            ).ExitCode
+        );
+    }
+
+    [Fact]
+    public async Task Ring_command_prints_a_list_when_redirected_and_JSON_on_request()
+    {
+        await using var ring = await MultiProcessRing.StartAsync(_directory.Path, 2);
+        var list = await RunAsync(["ring", "--node", ring.Addresses[1]]);
+        Assert.All(ring.Addresses, address =>
+            Assert.Contains(list, line => line.Contains(address, StringComparison.Ordinal))
+        );
+        var json = JsonDocument
+            .Parse((await RunAsync(["ring", "--node", ring.Addresses[0], "--json"])).Single())
+            .RootElement;
+        Assert.Equal(
+            ring.Addresses.Order(StringComparer.Ordinal),
+            json.GetProperty("nodes")
+                .EnumerateArray()
+                .Select(node => node.GetProperty("address").GetString()!)
+                .Order(StringComparer.Ordinal)
+        );
+        using var http = new HttpClient();
+        Assert.Contains(
+            "<title",
+            await http.GetStringAsync(new Uri(ring.WebUrls[0]), TestContext.Current.CancellationToken),
+            StringComparison.Ordinal
+        );
+    }
+
+    [Fact]
+    public async Task Ctrl_C_stops_all_processes_without_errors()
+    {
+        await using var ring = await MultiProcessRing.StartProcessGroupAsync(_directory.Path, 3);
+        Assert.Equal(0, await ring.InterruptGroupAsync());
+        Assert.Empty(DelayWarnings.RemoveFrom(ring.ErrorLines));
+        Assert.Single(ring.OutputLines);
+        Assert.All(ring.ProcessIds, id => Assert.Throws<ArgumentException>(() => Process.GetProcessById(id)));
+    }
+
+    [Fact]
+    public async Task Suspended_node_does_not_block_shutdown()
+    {
+        await using var ring = await MultiProcessRing.StartAsync(_directory.Path, 1);
+        UnixProcess.Suspend(ring.ProcessIds[0]);
+        Assert.Equal(0, await ring.StopAsync());
+    }
+
+    [Fact]
+    public async Task Port_in_use_fails_without_touching_the_existing_registry()
+    {
+        await using var registry = await RegistryHarness.StartAsync(_directory["data"]);
+        var result = await RunExpectingErrorAsync([
+            "up",
+            "--nodes",
+            "1",
+            "--registry",
+            "5",
+            "--base-port",
+            $"{registry.Address.Port}",
+        ]);
+        Assert.Equal(
+            (1, $"ordo: {registry.Address} is taken: stop what listens there, or choose another port."),
+            result
+        );
+        Assert.Empty(registry.Table.Nodes);
+    }
+
+    [Fact]
+    public async Task Restart_hint_for_the_first_node_joins_the_remaining_ring()
+    {
+        await using var ring = await MultiProcessRing.StartAsync(_directory.Path, 2);
+        UnixProcess.Kill(ring.ProcessIds[0]);
+        Assert.Contains(
+            $"chord node {ring.Addresses[0]} --join {ring.Addresses[1]} ",
+            await ring.WaitForRestartHintAsync(),
+            StringComparison.Ordinal
+        );
+    }
+
+    /// <summary>Runs a verb until the ring has found out that a node is gone.</summary>
+    private async Task<IReadOnlyList<string>> RunUntilRecoveredAsync(string[] arguments)
+    {
+        var stopwatch = Stopwatch.StartNew();
+        while (true)
+        {
+            var (exitCode, output, errors) = await ChordCli.RunAsync(_directory.Path, "", arguments);
+            if (
+                exitCode == 0
+                || stopwatch.Elapsed > Eventually.DefaultTimeout
+                || errors.Any(line => line.Contains("there is no text", StringComparison.Ordinal))
+            )
+            {
+                Assert.True(exitCode == 0, string.Join('\n', errors));
+                return output;
+            }
+        }
+    }
+
+    private async Task<IReadOnlyList<string>> RunAsync(string[] arguments)
+    {
+        var (exitCode, output, errors) = await ChordCli.RunAsync(_directory.Path, "", arguments);
+        Assert.True(exitCode == 0, string.Join('\n', errors));
+        return output;
+    }
+
+    private async Task<(int ExitCode, string ErrorLine)> RunExpectingErrorAsync(string[] arguments)
+    {
+        var (exitCode, output, errors) = await ChordCli.RunAsync(_directory.Path, "", arguments);
+        Assert.Empty(output);
+        return (exitCode, Assert.Single(errors));
+    }
+}

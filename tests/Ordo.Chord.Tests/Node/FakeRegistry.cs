@@ -1,0 +1,93 @@
+using Grpc.Core;
+using Ordo.Chord.Classic;
+using Ordo.Chord.Links;
+using Ordo.Chord.Tests.Hosting;
+using Ordo.CommandLine;
+using Ordo.Systems.Hosting;
+
+namespace Ordo.Chord.Tests.Node;
+
+/// <summary>A registry that says what a test wants it to say.</summary>
+internal sealed class FakeRegistry : ChordServices.ChordServicesBase, IAsyncDisposable
+{
+    private readonly List<ClassicNodeEntry> _nodes = [];
+    private readonly KestrelHost _server;
+    private int _tableRequestCount;
+    private int _issuedIdCount;
+
+    private FakeRegistry() => _server = ChordListener.Create(Address);
+
+    public HostAndPort Address { get; } = FreeAddress.Allocate();
+
+    /// <summary>
+    /// The nodes that registered, with the ids 8, 16, 24, 1, 9, … of a ring of 5 bits; an address that comes again gets
+    /// the next id.
+    /// </summary>
+    public IReadOnlyList<ClassicNodeEntry> Nodes => _nodes;
+
+    /// <summary>How often a table was asked for.</summary>
+    public int TableRequestCount => Volatile.Read(ref _tableRequestCount);
+
+    /// <summary>What it says instead of the truth; null for the truth.</summary>
+    public Func<int, pft_output>? FingerTableOverride { get; set; }
+
+    public static async Task<FakeRegistry> StartAsync()
+    {
+        var registry = new FakeRegistry();
+        registry._server.AddGrpcService(registry, ChordListener.MaxMessageBytes);
+        await registry._server.StartAsync();
+        return registry;
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _server.StopAsync();
+        await _server.DisposeAsync();
+    }
+
+    public override Task<register_output> register(register_input request, ServerCallContext context)
+    {
+        lock (_nodes)
+        {
+            _issuedIdCount++;
+            _nodes.RemoveAll(node => node.Address == $"{request.Ipaddr}:{request.Port}");
+            _nodes.Add(
+                new ClassicNodeEntry(
+                    ((8 * _issuedIdCount) + (_issuedIdCount / 4)) % 32,
+                    $"{request.Ipaddr}:{request.Port}"
+                )
+            );
+            return Task.FromResult(new register_output { Id = _nodes[^1].Id, M = "5" });
+        }
+    }
+
+    public override Task<deregister_output> deregister(deregister_input request, ServerCallContext context) =>
+        Task.FromResult(new deregister_output { State = true });
+
+    public override Task<pft_output> populate_finger_table(pft_input request, ServerCallContext context)
+    {
+        var id = request.Id;
+        Interlocked.Increment(ref _tableRequestCount);
+        lock (_nodes)
+        {
+            var others = _nodes.Select(node => node.Id).Where(other => other != id).DefaultIfEmpty(id);
+            var predecessor = others.MinBy(other => (id - other + 32) % 32);
+            var correctResponse = new pft_output
+            {
+                Predecessor = predecessor,
+                FingerTable = { _nodes.Select(node => $"{node}") },
+            };
+            return Task.FromResult(FingerTableOverride?.Invoke(id) ?? correctResponse);
+        }
+    }
+
+    public override Task<gci_output> get_chord_info(gci_input request, ServerCallContext context)
+    {
+        lock (_nodes)
+        {
+            return FingerTableOverride is null
+                ? Task.FromResult(new gci_output { Info = { _nodes.Select(node => $"{node}") } })
+                : base.get_chord_info(request, context);
+        }
+    }
+}

@@ -1,0 +1,276 @@
+using System.Net;
+using System.Net.Sockets;
+using Google.Protobuf;
+using Grpc.Core;
+using Ordo.Chord.Classic;
+using Ordo.Chord.Core;
+using Ordo.Chord.Core.Messages;
+using Ordo.Chord.Links;
+using Ordo.Chord.Services;
+using Ordo.CommandLine;
+using Wire = Ordo.Chord.V1;
+
+namespace Ordo.Chord.Tests.Node;
+
+/// <summary>
+/// Peers and registries that say nonsense, or nothing: the node lives, says what is wrong, and serves.
+/// </summary>
+public sealed class MisbehavingPeerTests : IAsyncLifetime
+{
+    private RingHarness _ring = null!;
+
+    private static CancellationToken CancellationToken => TestContext.Current.CancellationToken;
+
+    public async ValueTask InitializeAsync() => _ring = await RingHarness.StartStandaloneAsync(2, new Random(1));
+
+    public ValueTask DisposeAsync() => _ring.DisposeAsync();
+
+    [Fact]
+    public async Task Rejects_a_stream_from_a_different_ring()
+    {
+        foreach (var header in new[] { "5/adler32", "", "160/sha1 " })
+        {
+            var status = await SendMessagesAsync(header, []);
+            Assert.Equal(
+                (StatusCode.FailedPrecondition, "this is another ring: it is 160/sha1/3"),
+                (status.StatusCode, status.Detail)
+            );
+        }
+
+        await AssertRingServesRequestsAsync();
+    }
+
+    [Fact]
+    public async Task Closes_a_stream_with_invalid_messages()
+    {
+        var unknownNode = new NodeRef(RingId.PowerOfTwo(7), "127.0.0.1:1");
+        var self = (await _ring[0].GetNeighborsAsync())[0].Self;
+        var validEnvelope = RingCodec.Encode(new Envelope(unknownNode, self, new Ping(1)));
+        Assert.Equal(
+            StatusCode.InvalidArgument,
+            (await SendMessagesAsync("160/sha1/3", [validEnvelope, new Wire.Envelope()])).StatusCode
+        );
+        Assert.Equal(
+            StatusCode.InvalidArgument,
+            (
+                await SendMessagesAsync(
+                    "160/sha1/3",
+                    [validEnvelope, new Wire.Envelope(validEnvelope) { To = ByteString.Empty }]
+                )
+            ).StatusCode
+        );
+        Assert.Equal(
+            StatusCode.InvalidArgument,
+            (
+                await SendMessagesAsync("160/sha1/3", [RingCodec.Encode(new Envelope(self, self, new Ping(1)))])
+            ).StatusCode
+        );
+        var otherSenderEnvelope = RingCodec.Encode(
+            new Envelope(unknownNode with { Address = "127.0.0.1:2" }, self, new Ping(1))
+        );
+        var status = await SendMessagesAsync("160/sha1/3", [validEnvelope, otherSenderEnvelope]);
+        Assert.Equal(
+            "a stream is of one address, 127.0.0.1:1, and this message says that it comes from 127.0.0.1:2",
+            status.Detail
+        );
+        await AssertRingServesRequestsAsync();
+    }
+
+    [Fact]
+    public async Task Survives_random_messages_with_forged_senders()
+    {
+        var generator = new RandomMessageGenerator(new Random(TestSeed.Get()));
+        var (self, other) = (
+            (await _ring[0].GetNeighborsAsync())[0].Self,
+            (await _ring[1].GetNeighborsAsync())[0].Self
+        );
+        NodeRef[] senders = [other, other with { Id = RingId.Zero }, new NodeRef(self.Id, other.Address)];
+        foreach (var sender in senders)
+        {
+            var envelopes = Enumerable
+                .Range(0, 20)
+                .SelectMany(_ => RandomMessageGenerator.MessageTypes)
+                .Select(messageType =>
+                    RingCodec.Encode(new Envelope(sender, self, generator.CreateMessage(messageType)))
+                )
+                .ToArray();
+            Assert.Equal(StatusCode.OK, (await SendMessagesAsync("160/sha1/3", envelopes)).StatusCode);
+        }
+
+        await AssertRingServesRequestsAsync();
+        Assert.False(_ring[0].Server.Completion.IsCompleted);
+    }
+
+    [Fact]
+    public async Task Message_flood_neither_starves_clients_nor_leaks_links()
+    {
+        // Each asks in the name of an address where nobody is, or somebody who never reads: the answers find nobody.
+        using var unresponsiveListener = new TcpListener(IPAddress.Loopback, FreePorts.AllocateTcp());
+        unresponsiveListener.Start();
+        var self = (await _ring[0].GetNeighborsAsync())[0].Self;
+        var floods = Enumerable
+            .Range(0, 4)
+            .Select(i =>
+            {
+                var from = new NodeRef(
+                    RingId.PowerOfTwo(i),
+                    i == 0 ? $"{unresponsiveListener.LocalEndpoint}" : $"127.0.0.1:{i + 2}"
+                );
+                return SendMessagesAsync(
+                    "160/sha1/3",
+                    Enumerable.Repeat(RingCodec.Encode(new Envelope(from, self, new NeighborsRequest(1))), 20_000)
+                );
+            })
+            .ToArray();
+        await AssertRingServesRequestsAsync();
+        Assert.All(await Task.WhenAll(floods), status => Assert.Equal(StatusCode.OK, status.StatusCode));
+        await AssertRingServesRequestsAsync();
+        await RingWait.UntilAsync(() => _ring[0].Server.Host.OpenLinkCount == 1, "Links to nobody stay open.");
+        Assert.All(_ring.Nodes, node => Assert.Empty(node.UnexpectedErrorLines));
+    }
+
+    [Fact]
+    public async Task Unresponsive_peer_does_not_block_the_ring()
+    {
+        using var unresponsiveListener = new TcpListener(IPAddress.Loopback, FreePorts.AllocateTcp());
+        unresponsiveListener.Start();
+        await using var registry = await FakeRegistry.StartAsync();
+        await using var ring = await RingHarness.StartWithRegistryAsync(registry.Address, 3);
+        string[] keys = [.. Enumerable.Range(0, 32).Select(i => $"key {i}")];
+        await ring.SaveKeysAsync(keys, new Random(1));
+
+        // It stands between the others from now on: its places are served by whoever stands behind it.
+        using var client = new ClassicClient(registry.Address, RingWait.Timeout);
+        await client.RegisterAsync(
+            new HostAndPort("127.0.0.1", ((IPEndPoint)unresponsiveListener.LocalEndpoint).Port),
+            CancellationToken
+        );
+        var requestCount = registry.TableRequestCount;
+        await RingWait.UntilAsync(
+            () => registry.TableRequestCount > requestCount + 12,
+            "Nobody asks for the table any more."
+        );
+        await RingWait.UntilAsync(() => AreAllKeysReadableAsync(ring, keys), () => "Keys are out of reach.");
+        Assert.All(ring.Nodes, node => Assert.Empty(node.UnexpectedErrorLines));
+    }
+
+    [Fact]
+    public async Task Ring_recovers_after_the_registry_returns_invalid_tables()
+    {
+        await using var registry = await FakeRegistry.StartAsync();
+        await using var ring = await RingHarness.StartWithRegistryAsync(registry.Address, 3);
+        string[] keys = [.. Enumerable.Range(0, 32).Select(i => $"key {i}")];
+        await ring.SaveKeysAsync(keys, new Random(1));
+        var nodes = registry.Nodes;
+        Func<int, pft_output>[] invalidTables =
+        [
+            id => new pft_output { Predecessor = id, FingerTable = { nodes.Select(node => $"{node}") } },
+            id => new pft_output
+            {
+                Predecessor = 99,
+                FingerTable = { nodes.Select(node => $"({node.Id}, {registry.Address})") },
+            },
+            id => new pft_output
+            {
+                Predecessor = -1,
+                FingerTable =
+                {
+                    "",
+                    "()",
+                    "(1)",
+                    "(, )",
+                    "(8, x",
+                    "(8, 127.0.0.1)",
+                    "(99999999999, 127.0.0.1:1)",
+                    "(32, 127.0.0.1:1)",
+                    "(-1, 127.0.0.1:1)",
+                    "(3,127.0.0.1:1)",
+                },
+            },
+            id => new pft_output
+            {
+                Predecessor = 1,
+                FingerTable =
+                {
+                    Enumerable.Range(0, 32).Select(nodeId => $"({nodeId}, {nodes[nodeId % nodes.Count].Address})"),
+                },
+            },
+            id => new pft_output
+            {
+                Predecessor = 3,
+                FingerTable = { Enumerable.Range(0, 32).Select(nodeId => $"({nodeId}, 127.0.0.1:{nodeId + 1})") },
+            },
+            id => new pft_output(),
+            id => throw new RpcException(new Status(StatusCode.ResourceExhausted, "not today")),
+        ];
+        foreach (var invalidTable in invalidTables)
+        {
+            registry.FingerTableOverride = invalidTable;
+            var requestCount = registry.TableRequestCount;
+            await RingWait.UntilAsync(
+                () => registry.TableRequestCount >= requestCount + 4,
+                "Nobody asks for the table any more."
+            );
+        }
+
+        registry.FingerTableOverride = null;
+        await RingWait.UntilAsync(
+            () =>
+                ring.Nodes.TrueForAll(node =>
+                    node.ErrorLines.Length > 0
+                    && node.ErrorLines[^1].EndsWith("answers again", StringComparison.Ordinal)
+                ),
+            "Not every node says that the registry is back."
+        );
+        await RingWait.UntilAsync(() => AreAllKeysReadableAsync(ring, keys), () => "Keys are gone.");
+    }
+
+    private static async Task<bool> AreAllKeysReadableAsync(RingHarness ring, string[] keys)
+    {
+        foreach (var key in keys)
+        {
+            foreach (var node in ring.Nodes)
+            {
+                if ((await node.Client.GetAsync(key, CancellationToken)).Text != $"text of {key}")
+                {
+                    return false;
+                }
+            }
+        }
+
+        return true;
+    }
+
+    private async Task AssertRingServesRequestsAsync()
+    {
+        await _ring.WaitUntilStableAsync();
+        foreach (var node in _ring.Nodes)
+        {
+            var key = $"{Guid.NewGuid()}";
+            Assert.True((await node.Client.PutAsync(key, "text", onlyIfAbsent: true, CancellationToken)).Saved);
+            Assert.Equal("text", (await _ring[0].Client.GetAsync(key, CancellationToken)).Text);
+        }
+    }
+
+    private async Task<Status> SendMessagesAsync(string ringHeader, IEnumerable<Wire.Envelope> envelopes)
+    {
+        using var channel = new PeerChannel(_ring[0].Address, RingWait.Timeout);
+        var headers = new Metadata { { RingService.RingHeader, ringHeader } };
+        using var call = new Wire.Ring.RingClient(channel.Invoker).Talk(headers, cancellationToken: CancellationToken);
+        try
+        {
+            foreach (var envelope in envelopes)
+            {
+                await call.RequestStream.WriteAsync(new Wire.Batch { Envelopes = { envelope } }, CancellationToken);
+            }
+
+            await call.RequestStream.CompleteAsync();
+            await call;
+            return call.GetStatus();
+        }
+        catch (RpcException failure)
+        {
+            return failure.Status;
+        }
+    }
+}

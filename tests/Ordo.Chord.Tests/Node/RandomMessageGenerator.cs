@@ -1,0 +1,170 @@
+using System.Collections;
+using System.Globalization;
+using System.Reflection;
+using Ordo.Chord.Core;
+using Ordo.Chord.Core.Keys;
+using Ordo.Chord.Core.Messages;
+
+namespace Ordo.Chord.Tests.Node;
+
+/// <summary>
+/// Messages of every kind, made of whatever their constructors take: a kind that is new is among them.
+/// </summary>
+internal sealed class RandomMessageGenerator(Random random)
+{
+    private static readonly NullabilityInfoContext Nullability = new();
+
+    private static readonly string[] SampleStrings =
+    [
+        "",
+        " ",
+        "Kazan",
+        "“some” key",
+        "0",
+        "24",
+        "ключ",
+        "\u0000",
+        "\uffff",
+        "👑 a 👑",
+        new('x', 70_000),
+    ];
+
+    /// <summary>Every kind of message there is.</summary>
+    public static IReadOnlyList<Type> MessageTypes { get; } =
+    [
+        .. typeof(RingMessage)
+            .Assembly.GetTypes()
+            .Where(type => type.IsSubclassOf(typeof(RingMessage)) && !type.IsAbstract),
+    ];
+
+    /// <summary>A message of a kind.</summary>
+    public RingMessage CreateMessage(Type messageType)
+    {
+        var message = (RingMessage)CreateInstance(messageType);
+        return message switch
+        {
+            OperationOutcome
+            {
+                Owner: null,
+                Kind: OutcomeKind.Success or OutcomeKind.AlreadyExists or OutcomeKind.NotFound
+            } outcome => outcome with
+            {
+                Kind = OutcomeKind.Unknown,
+            },
+            Operation { Kind: OperationKind.PutIfAbsent or OperationKind.Put } operation => operation with
+            {
+                Text = operation.Text ?? "",
+            },
+            Operation operation => operation with { Text = null },
+            _ => message,
+        };
+    }
+
+    /// <summary>An envelope around it.</summary>
+    public Envelope CreateEnvelope(RingMessage message) => new(CreateNodeRef(), CreateNodeRef(), message);
+
+    /// <summary>All that a message says, as text.</summary>
+    public static string Format(object? value) =>
+        value switch
+        {
+            null => "null",
+            string text => $"'{text}'",
+            RingId id => $"{id}",
+            IEnumerable list => $"[{string.Join(", ", list.Cast<object?>().Select(Format))}]",
+            IFormattable formattable => formattable.ToString(null, CultureInfo.InvariantCulture),
+            bool flag => $"{flag}",
+            _ =>
+                $"{value.GetType().Name}({string.Join(", ", GetWritableProperties(value.GetType()).Select(property => $"{property.Name} = {Format(property.GetValue(value))}"))})",
+        };
+
+    /// <summary>The properties that a message is made of: those that can be set.</summary>
+    private static PropertyInfo[] GetWritableProperties(Type type) =>
+        [.. type.GetProperties().Where(property => property.CanWrite)];
+
+    private object CreateInstance(Type type)
+    {
+        var constructor = type.GetConstructors().MaxBy(constructor => constructor.GetParameters().Length)!;
+        var instance = constructor.Invoke([.. constructor.GetParameters().Select(CreateArgument)]);
+        foreach (
+            var extraProperty in GetWritableProperties(type)
+                .ExceptBy(constructor.GetParameters().Select(parameter => parameter.Name!), property => property.Name)
+        )
+        {
+            extraProperty.SetValue(instance, CreateValue(extraProperty.PropertyType, maxCount: 5));
+        }
+
+        return instance;
+    }
+
+    private object? CreateArgument(ParameterInfo parameter)
+    {
+        var info = Nullability.Create(parameter);
+        var type = Nullable.GetUnderlyingType(parameter.ParameterType) ?? parameter.ParameterType;
+        if (info.ReadState == NullabilityState.Nullable && random.Next(2) == 0)
+        {
+            return null;
+        }
+
+        // An empty problem is none.
+        return parameter.Name == "Problem"
+            ? "too late"
+            : CreateValue(
+                type,
+                parameter.Name == nameof(StoreEntry.RecentOperationIds) ? StoreEntry.MaxRecentOperations : 5
+            );
+    }
+
+    private object CreateValue(Type type, int maxCount)
+    {
+        if (type == typeof(RingId))
+        {
+            return CreateId();
+        }
+
+        if (type == typeof(NodeRef))
+        {
+            return CreateNodeRef();
+        }
+
+        if (type == typeof(string))
+        {
+            return SampleStrings[random.Next(SampleStrings.Length)];
+        }
+
+        if (type.IsEnum)
+        {
+            return random.GetItems([.. Enum.GetValues(type).Cast<object>()], 1)[0];
+        }
+
+        if (type.IsGenericType && type.GetGenericTypeDefinition() == typeof(IReadOnlyList<>))
+        {
+            var itemType = type.GetGenericArguments()[0];
+            var list = Array.CreateInstance(itemType, random.Next(maxCount + 1));
+            for (var i = 0; i < list.Length; i++)
+            {
+                list.SetValue(CreateValue(itemType, maxCount), i);
+            }
+
+            return list;
+        }
+
+        if (type == typeof(TimeSpan))
+        {
+            return TimeSpan.FromMilliseconds(random.Next());
+        }
+
+        return Type.GetTypeCode(type) switch
+        {
+            TypeCode.UInt64 => (ulong)random.NextInt64(long.MinValue, long.MaxValue),
+            TypeCode.Int64 => random.NextInt64(long.MinValue, long.MaxValue),
+            TypeCode.Int32 => random.Next(int.MinValue, int.MaxValue),
+            TypeCode.Boolean => random.Next(2) == 0,
+            _ => CreateInstance(type),
+        };
+    }
+
+    private RingId CreateId() =>
+        new(new UInt128((ulong)random.NextInt64(), (ulong)random.NextInt64()), (uint)random.Next());
+
+    private NodeRef CreateNodeRef() => new(CreateId(), $"host-{random.Next(100)}:{random.Next(1, 65536)}");
+}

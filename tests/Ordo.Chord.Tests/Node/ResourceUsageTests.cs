@@ -1,0 +1,96 @@
+using System.Net.NetworkInformation;
+using System.Runtime.CompilerServices;
+using Ordo.Chord.Tests.Registry;
+
+namespace Ordo.Chord.Tests.Node;
+
+/// <summary>What remains of nodes that have ended, and what a ring does that nobody asks.</summary>
+public sealed class ResourceUsageTests(ITestOutputHelper output) : IDisposable
+{
+    private readonly TemporaryFolder _directory = new();
+
+    private static CancellationToken CancellationToken => TestContext.Current.CancellationToken;
+
+    public void Dispose() => _directory.Dispose();
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Stopped_nodes_leak_no_ports_connections_or_hosts(bool graceful)
+    {
+        var (ports, hosts) = await RunAndStopRingsAsync(graceful);
+        await RingWait.UntilAsync(
+            () => !HasListener(ports) && CountConnections(ports) == 0,
+            "A port or a connection remains."
+        );
+        await RingWait.UntilAsync(
+            () =>
+            {
+                GC.Collect();
+                GC.WaitForPendingFinalizers();
+                return !hosts.Exists(host => host.IsAlive);
+            },
+            "Something still holds a host."
+        );
+    }
+
+    [Fact]
+    public async Task Idle_ring_runs_few_event_loop_steps()
+    {
+        await using var ring = await RingHarness.StartStandaloneAsync(6, new Random(1));
+        var (start, initialCpuTime) = (TimeProvider.System.GetTimestamp(), Environment.CpuUsage.TotalTime);
+        var steps = ring.Nodes.Sum(node => node.Server.Host.StepCount);
+        await RingWait.UntilAsync(
+            () => TimeProvider.System.GetElapsedTime(start) > TimeSpan.FromSeconds(2),
+            "Time stands still."
+        );
+        steps = ring.Nodes.Sum(node => node.Server.Host.StepCount) - steps;
+        output.WriteLine(
+            $"{steps} turns of 6 nodes and {(Environment.CpuUsage.TotalTime - initialCpuTime).TotalMilliseconds} ms of processor in 2 s, other tests included"
+        );
+
+        // Each node asks four times a second for a finger and twice for its neighbours, and answers as many: some turns
+        // for each, and not the thousands of a timer that runs wild.
+        Assert.InRange(steps, 1, 6 * 2 * 200);
+    }
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private async Task<(HashSet<int> Ports, List<WeakReference> Hosts)> RunAndStopRingsAsync(bool graceful)
+    {
+        await using var registry = await RegistryHarness.StartAsync(_directory["data"]);
+        var registryRing = await RingHarness.StartWithRegistryAsync(registry.Address, 2);
+        var standaloneRing = await RingHarness.StartStandaloneAsync(3, new Random(1));
+        var ports = new HashSet<int>();
+        var hosts = new List<WeakReference>();
+        foreach (var ring in new[] { registryRing, standaloneRing })
+        {
+            await ring.SaveKeysAsync(["a", "b", "c"], new Random(1));
+            ports.UnionWith(ring.Nodes.Select(node => node.Address.Port));
+            hosts.AddRange(ring.Nodes.Select(node => new WeakReference(node.Server.Host)));
+            while (graceful && ring.Nodes.Count > 0)
+            {
+                await ring.LeaveAsync(ring[0]);
+            }
+
+            await ring.DisposeAsync();
+            ring.Nodes.Clear();
+        }
+
+        return (ports, hosts);
+    }
+
+    private static bool HasListener(HashSet<int> ports) =>
+        IPGlobalProperties
+            .GetIPGlobalProperties()
+            .GetActiveTcpListeners()
+            .Any(listener => ports.Contains(listener.Port));
+
+    private static int CountConnections(HashSet<int> ports) =>
+        IPGlobalProperties
+            .GetIPGlobalProperties()
+            .GetActiveTcpConnections()
+            .Count(connection =>
+                connection.State == TcpState.Established
+                && (ports.Contains(connection.LocalEndPoint.Port) || ports.Contains(connection.RemoteEndPoint.Port))
+            );
+}

@@ -1,0 +1,221 @@
+using Grpc.Core;
+using Ordo.Chord.Core;
+using Ordo.Chord.Node;
+using Ordo.Chord.Tests.Hosting;
+using Ordo.CommandLine;
+
+namespace Ordo.Chord.Tests.Node;
+
+/// <summary>Nodes over real connections, in a ring without a registry.</summary>
+public sealed class StandaloneRingTests
+{
+    private static CancellationToken CancellationToken => TestContext.Current.CancellationToken;
+
+    [Theory]
+    [InlineData(1, 1)]
+    [InlineData(2, 3)]
+    [InlineData(6, 1)]
+    public async Task Every_key_is_found_at_its_owner_through_every_node(int nodeCount, int virtualNodes)
+    {
+        var random = CreateRandom();
+        await using var ring = await RingHarness.StartStandaloneAsync(nodeCount, random, virtualNodes: virtualNodes);
+        var keys = CreateKeys(random, 200 / nodeCount)
+            .Concat(["", " ", "0", "24", "\"quoted\" 'key'", "línea\nдве 𝄞 \u202e\0", new string('ж', 32 * 1024)])
+            .ToList();
+        await ring.SaveKeysAsync(keys, random);
+        await RingWait.UntilAsync(
+            () => ring.AreAllKeysReadableAsync(keys),
+            () => "Not all keys are where they belong."
+        );
+
+        var (key, node) = (keys[0], ring[random.Next(nodeCount)]);
+        Assert.False((await node.Client.PutAsync(key, "another", onlyIfAbsent: true, CancellationToken)).Saved);
+        Assert.True((await node.Client.PutAsync(key, "another", onlyIfAbsent: false, CancellationToken)).Saved);
+        Assert.Equal("another", (await ring[0].Client.GetAsync(key, CancellationToken)).Text);
+        Assert.True((await ring[0].Client.RemoveAsync(key, CancellationToken)).Removed);
+        Assert.False((await node.Client.RemoveAsync(key, CancellationToken)).Removed);
+        Assert.Equal(
+            StatusCode.NotFound,
+            (await Assert.ThrowsAsync<RpcException>(() => node.Client.GetAsync(key, CancellationToken))).StatusCode
+        );
+        Assert.All(ring.Nodes, ringNode => Assert.Empty(ringNode.UnexpectedErrorLines));
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    public async Task Key_ranges_are_transferred_on_join_and_leave(int replicas)
+    {
+        var random = CreateRandom();
+        await using var ring = await RingHarness.StartStandaloneAsync(4, random, replicas);
+        var keys = CreateKeys(random, 200);
+        await ring.SaveKeysAsync(keys, random);
+        var before = await GetOwnersAsync(ring);
+
+        var joiner = await ring.AddNodeAsync(random);
+        var ownedKeys = await joiner.GetOwnedKeysAsync();
+        await ring.WaitUntilStableAsync();
+        await RingWait.UntilAsync(
+            () => ring.AreAllKeysReadableAsync(keys),
+            () => "A node came, and not all keys are where they belong."
+        );
+        var after = await GetOwnersAsync(ring);
+        var successor = (await joiner.GetNeighborsAsync()).Single().Successor.Address;
+        Assert.Equal(
+            ownedKeys.Order(StringComparer.Ordinal),
+            keys.Where(key => after[key] == $"{joiner.Address}").Order(StringComparer.Ordinal)
+        );
+        Assert.All(keys, key =>
+            Assert.True(after[key] == before[key] || (after[key] == $"{joiner.Address}" && before[key] == successor))
+        );
+        if (replicas == 1)
+        {
+            Assert.Equal(
+                ownedKeys.Order(StringComparer.Ordinal),
+                (await joiner.GetStoredKeysAsync()).Order(StringComparer.Ordinal)
+            );
+        }
+
+        while (ring.Nodes.Count > 1)
+        {
+            await ring.LeaveAsync(ring[random.Next(ring.Nodes.Count)]);
+            await RingWait.UntilAsync(
+                () => ring.AreAllKeysReadableAsync(keys),
+                () => $"With {ring.Nodes.Count} nodes left keys are gone."
+            );
+        }
+    }
+
+    [Fact]
+    public async Task Rejects_oversized_keys_and_texts_and_keeps_serving()
+    {
+        await using var ring = await RingHarness.StartStandaloneAsync(3, CreateRandom());
+        var (longKey, longText) = (
+            new string('k', ChordOptions.MaxKeyBytes),
+            new string('é', ChordOptions.MaxTextBytes / 2)
+        );
+        Assert.True((await ring[0].Client.PutAsync(longKey, longText, onlyIfAbsent: false, CancellationToken)).Saved);
+        Assert.Equal(longText, (await ring[1].Client.GetAsync(longKey, CancellationToken)).Text);
+        Assert.True((await ring[2].ClassicClient.FindAsync(longKey, CancellationToken)).State);
+
+        await AssertRejectedAsync(
+            () => ring[1].Client.PutAsync("k", $"{longText}x", onlyIfAbsent: false, CancellationToken),
+            "the text has 1048577 bytes, allowed are 1048576"
+        );
+        await AssertRejectedAsync(
+            () => ring[1].ClassicClient.SaveAsync("k", $"{longText}x", CancellationToken),
+            "the text has 1048577 bytes, allowed are 1048576"
+        );
+        await AssertRejectedAsync(
+            () => ring[1].Client.GetAsync($"{longKey}x", CancellationToken),
+            "the key has 65537 bytes, allowed are 65536"
+        );
+        await AssertRejectedAsync(
+            () => ring[1].ClassicClient.FindAsync($"{longKey}x", CancellationToken),
+            "the key has 65537 bytes, allowed are 65536"
+        );
+        Assert.Equal(longText, (await ring[1].Client.GetAsync(longKey, CancellationToken)).Text);
+    }
+
+    [Fact]
+    public async Task Large_keys_and_texts_are_replicated_to_joining_nodes()
+    {
+        var random = CreateRandom();
+        await using var ring = await RingHarness.StartStandaloneAsync(1, random);
+        for (var i = 0; i < 100; i++)
+        {
+            await ring[0]
+                .Client.PutAsync(
+                    $"{i:000}{new string('k', ChordOptions.MaxKeyBytes - 3)}",
+                    i % 10 == 0 ? new string('t', ChordOptions.MaxTextBytes) : "t",
+                    onlyIfAbsent: false,
+                    CancellationToken
+                );
+        }
+
+        await ring.AddNodeAsync(random);
+        await ring.AddNodeAsync(random);
+        await RingWait.UntilAsync(
+            async () =>
+                (await Task.WhenAll(ring.Nodes.Select(node => node.GetStoredKeysAsync()))).All(storedKeys =>
+                    storedKeys.Length == 100
+                ),
+            () => "Not every node gets a copy of every key."
+        );
+        Assert.All(ring.Nodes, node => Assert.Empty(node.UnexpectedErrorLines));
+    }
+
+    [Fact]
+    public async Task Rejects_a_join_through_itself_or_with_mismatched_settings()
+    {
+        var address = FreeAddress.Allocate();
+        await Assert.ThrowsAsync<CommandException>(() =>
+            NodeServer.StartAsync(
+                new NodeServerOptions(address) { SeedAddress = address },
+                TextWriter.Null,
+                _ => { },
+                CancellationToken
+            )
+        );
+        await using var node = await NodeHarness.StartAsync(address => new NodeServerOptions(address) { IdBits = 20 });
+        var failure = await Assert.ThrowsAsync<CommandException>(() =>
+            NodeHarness.StartAsync(address => new NodeServerOptions(address)
+            {
+                IdBits = 30,
+                SeedAddress = node.Address,
+            })
+        );
+        Assert.Contains("another ring, 20/sha1", failure.Message, StringComparison.Ordinal);
+
+        // It would own keys that no other node holds, though the others promise so.
+        failure = await Assert.ThrowsAsync<CommandException>(() =>
+            NodeHarness.StartAsync(address => new NodeServerOptions(address)
+            {
+                IdBits = 20,
+                ReplicationFactor = 1,
+                SeedAddress = node.Address,
+            })
+        );
+        Assert.Contains("--replicas", failure.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Virtual_nodes_with_the_same_ID_are_deduplicated()
+    {
+        await using var node = await NodeHarness.StartAsync(address => new NodeServerOptions(address)
+        {
+            IdBits = 1,
+            VirtualNodes = 8,
+        });
+        Assert.InRange((await node.GetNeighborsAsync()).Length, 1, 2);
+        Assert.True((await node.Client.PutAsync("k", "t", onlyIfAbsent: true, CancellationToken)).Saved);
+    }
+
+    private static async Task AssertRejectedAsync(Func<Task> call, string expectedDetail)
+    {
+        var failure = await Assert.ThrowsAsync<RpcException>(call);
+        Assert.Equal((StatusCode.InvalidArgument, expectedDetail), (failure.StatusCode, failure.Status.Detail));
+    }
+
+    private static async Task<Dictionary<string, string>> GetOwnersAsync(RingHarness ring)
+    {
+        var owners = new Dictionary<string, string>();
+        foreach (var node in ring.Nodes)
+        {
+            foreach (var key in await node.GetOwnedKeysAsync())
+            {
+                owners.Add(key, $"{node.Address}");
+            }
+        }
+
+        return owners;
+    }
+
+    private static List<string> CreateKeys(Random random, int count) =>
+        [.. Enumerable.Range(0, count).Select(i => $"{i} {random.Next():x}")];
+
+    private Random CreateRandom()
+    {
+        return new Random(TestSeed.Get());
+    }
+}

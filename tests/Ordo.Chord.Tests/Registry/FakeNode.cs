@@ -1,0 +1,57 @@
+using Grpc.Core;
+using Ordo.Chord.Classic;
+using Ordo.Chord.Links;
+using Ordo.Chord.Tests.Hosting;
+using Ordo.CommandLine;
+using Ordo.Systems.Hosting;
+
+namespace Ordo.Chord.Tests.Registry;
+
+/// <summary>A node that only says who it is.</summary>
+internal sealed class FakeNode : ChordServices.ChordServicesBase, IAsyncDisposable
+{
+    private readonly TaskCompletionSource _firstProbe = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _secondProbe = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly KestrelHost _server;
+
+    private FakeNode(HostAndPort address) => (Address, _server) = (address, ChordListener.Create(address));
+
+    public HostAndPort Address { get; }
+
+    /// <summary>What it says.</summary>
+    public int Id { get; set; }
+
+    /// <summary>Completes when it has been asked who it is.</summary>
+    public Task FirstProbeReceived => _firstProbe.Task;
+
+    /// <summary>Completes when it has been asked once more: it has answered the first time then.</summary>
+    public Task SecondProbeReceived => _secondProbe.Task;
+
+    /// <summary>Completes what it answers, once it is set: until then it is silent.</summary>
+    public Task ResponseGate { get; set; } = Task.CompletedTask;
+
+    public static async Task<FakeNode> StartAsync(HostAndPort? address = null)
+    {
+        var node = new FakeNode(address ?? FreeAddress.Allocate());
+        node._server.AddGrpcService(node, ChordListener.MaxMessageBytes);
+        await node._server.StartAsync();
+        return node;
+    }
+
+    public override async Task<gft_output> get_finger_table(gft_input request, ServerCallContext context)
+    {
+        if (!_firstProbe.TrySetResult())
+        {
+            _secondProbe.TrySetResult();
+        }
+
+        await ResponseGate.WaitAsync(context.CancellationToken);
+        return new gft_output { Id = Id };
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _server.StopAsync();
+        await _server.DisposeAsync();
+    }
+}

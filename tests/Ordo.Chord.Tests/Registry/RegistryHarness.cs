@@ -1,0 +1,113 @@
+using Ordo.Chord.Classic;
+using Ordo.Chord.Core.Registry;
+using Ordo.Chord.Registry;
+using Ordo.Chord.Tests.Hosting;
+using Ordo.Chord.Tests.Node;
+using Ordo.CommandLine;
+
+namespace Ordo.Chord.Tests.Registry;
+
+/// <summary>A registry in this process, with a peer that calls it and what it wrote.</summary>
+internal sealed class RegistryHarness : IAsyncDisposable
+{
+    /// <summary>Only a hanging call meets this.</summary>
+    public static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(30);
+
+    /// <summary>
+    /// A busy machine kills nobody: nodes have all the time of a test to begin and to answer, and those that refuse are
+    /// still found.
+    /// </summary>
+    public static readonly FailureDetectorOptions LenientDetectorOptions = new()
+    {
+        StartupGracePeriod = TimeSpan.FromMinutes(10),
+        ResponseTimeout = CallTimeout,
+    };
+
+    private readonly CapturedLines _outputLines = new();
+    private readonly CapturedLines _errorLines = new();
+
+    private RegistryHarness(HostAndPort address) =>
+        (Address, Client) = (address, new ClassicClient(address, CallTimeout));
+
+    public HostAndPort Address { get; }
+
+    public ClassicClient Client { get; }
+
+    public RegistryServer Server { get; private set; } = null!;
+
+    public RegistryTable Table => Server.TableManager.Table;
+
+    /// <summary>The lines on standard output.</summary>
+    public string[] OutputLines => [.. _outputLines.Lines];
+
+    /// <summary>The lines on standard error.</summary>
+    public string[] ErrorLines => [.. _errorLines.Lines];
+
+    public static Task<RegistryHarness> StartAsync(
+        string dataDirectory,
+        int bits = 5,
+        bool resetIfAllNodesDead = false,
+        FailureDetectorOptions? detectorOptions = null
+    ) =>
+        TestSetup.RetryAsync(async () =>
+        {
+            var registry = new RegistryHarness(FreeAddress.Allocate());
+            var options = new RegistryOptions(registry.Address, bits, dataDirectory)
+            {
+                ResetIfAllNodesDead = resetIfAllNodesDead,
+                DetectorOptions = detectorOptions ?? LenientDetectorOptions,
+            };
+            try
+            {
+                registry.Server = await RegistryServer.StartAsync(
+                    options,
+                    registry._outputLines.Add,
+                    registry._errorLines.Add
+                );
+                return registry;
+            }
+            catch (ListenException failure)
+            {
+                registry.Client.Dispose();
+                throw new TestSetupException(failure.Message, failure);
+            }
+            catch
+            {
+                registry.Client.Dispose();
+                throw;
+            }
+        });
+
+    /// <summary>Waits until the table is as it should be.</summary>
+    public async Task<RegistryTable> WaitForTableAsync(Func<RegistryTable, bool> condition)
+    {
+        await RingWait.UntilAsync(
+            () => condition(Server.TableManager.Table),
+            "The table does not become what it should be."
+        );
+        return Server.TableManager.Table;
+    }
+
+    /// <summary>The first line on standard error that is meant; waits for it.</summary>
+    public async Task<string?> WaitForErrorLineAsync(Func<string, bool> predicate) =>
+        (
+            await _errorLines
+                .WaitForLineAsync(0, predicate)
+                .WaitAsync(CallTimeout, TestContext.Current.CancellationToken)
+        )?.Line;
+
+    /// <summary>Registers a node on port 5001 + n, where nobody needs to listen.</summary>
+    public async Task<int> RegisterAsync(int index) =>
+        (
+            await Client.RegisterAsync(
+                new HostAndPort("127.0.0.1", 5001 + index),
+                TestContext.Current.CancellationToken
+            )
+        ).Id;
+
+    public async ValueTask DisposeAsync()
+    {
+        Client.Dispose();
+        await Server.DisposeAsync();
+    }
+}

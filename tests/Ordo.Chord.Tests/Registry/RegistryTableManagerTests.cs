@@ -1,0 +1,96 @@
+using Ordo.Chord.Core.Registry;
+using Ordo.Chord.Registry;
+using Ordo.CommandLine;
+using Ordo.Primitives;
+using Ordo.Storage;
+
+namespace Ordo.Chord.Tests.Registry;
+
+/// <summary>What a failing disk, a crash and a closed output leave of the table.</summary>
+public sealed class RegistryTableManagerTests
+{
+    private static readonly HostAndPort NodeAddress = new("127.0.0.1", 5001);
+
+    private readonly MemoryDisk _disk = new();
+
+    [Fact]
+    public void Crash_during_an_update_leaves_the_old_or_the_new_table()
+    {
+        var seed = (ulong)TestSeed.Get();
+        var random = new SeededRandom(seed);
+        for (var run = 0; run < 300; run++)
+        {
+            var disk = new MemoryDisk();
+            var manager = CreateManager(disk);
+            manager.Register(NodeAddress);
+            manager.Register(NodeAddress);
+            disk.InjectPermanentFailure(run % 12);
+            var acknowledged = ModifyUntilDiskFails(manager, run);
+            disk.SimulatePowerLoss(random);
+            var recovered = new RegistryTableFile(disk).Load();
+            Assert.True(recovered is not null, $"seed {seed}, run {run}");
+            Assert.True(
+                recovered.Version >= acknowledged.Version && recovered.Version <= acknowledged.Version + 1,
+                $"seed {seed}, run {run}"
+            );
+            Assert.True(
+                recovered.Version > acknowledged.Version || recovered.Nodes.SequenceEqual(acknowledged.Nodes),
+                $"seed {seed}, run {run}"
+            );
+        }
+    }
+
+    [Fact]
+    public void Full_disk_leaves_the_table_and_the_next_ID_unchanged()
+    {
+        var manager = CreateManager(_disk);
+        Assert.Equal(24, manager.Register(NodeAddress)!.Id);
+        _disk.CapacityBytes = 0;
+        Assert.Throws<DiskFullException>(() => manager.Register(NodeAddress));
+        Assert.Throws<DiskFullException>(() => manager.Remove(24));
+        Assert.Equal([24], manager.Table.Nodes.Select(node => node.Id));
+        _disk.CapacityBytes = long.MaxValue;
+        Assert.Equal(26, manager.Register(NodeAddress)!.Id);
+        Assert.True(manager.Remove(24));
+        Assert.Equal([26], new RegistryTableFile(_disk).Load()!.Nodes.Select(node => node.Id));
+    }
+
+    [Fact]
+    public void Remove_ignores_a_node_whose_ID_was_reassigned()
+    {
+        var manager = CreateManager(_disk, bits: 1);
+        var first = manager.Register(NodeAddress)!;
+        Assert.True(manager.Remove(first));
+        Assert.False(manager.Remove(first));
+        manager.Register(NodeAddress);
+        manager.Register(NodeAddress);
+        Assert.Null(manager.Register(NodeAddress));
+        Assert.NotNull(manager.Table.Find(first.Id));
+        Assert.False(manager.Remove(first));
+    }
+
+    private static RegistryTableManager CreateManager(MemoryDisk disk, int bits = 5) =>
+        new(RegistryTable.CreateEmpty(bits), new RegistryTableFile(disk), _ => { });
+
+    /// <summary>Comes and goes until the disk fails.</summary>
+    private static RegistryTable ModifyUntilDiskFails(RegistryTableManager manager, int run)
+    {
+        try
+        {
+            if (run % 2 == 0)
+            {
+                manager.Remove(24);
+            }
+
+            manager.Register(NodeAddress);
+            manager.Register(NodeAddress);
+            manager.Register(NodeAddress);
+        }
+        catch (IOException)
+        {
+            // What was acknowledged before stands in the table.
+        }
+
+        return manager.Table;
+    }
+}

@@ -1,0 +1,50 @@
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Ordo.Chord.Web;
+
+namespace Ordo.Chord.Tests.Web;
+
+/// <summary>The page's face on a loopback port, over a fake ring.</summary>
+internal sealed class WebHostHarness : IAsyncDisposable
+{
+    private readonly WebApplication _app;
+
+    private WebHostHarness(WebApplication app, int port) => (_app, Port) = (app, port);
+
+    public int Port { get; }
+
+    /// <summary>Where it listens, with a slash at the end.</summary>
+    public Uri Address => new($"http://127.0.0.1:{Port}/");
+
+    /// <param name="inspector">What it shows.</param>
+    /// <param name="time">The clock between two looks; the system's when null.</param>
+    /// <param name="fixedPort">The port; a free one when null.</param>
+    public static async Task<WebHostHarness> StartAsync(
+        IRingInspector inspector,
+        TimeProvider? time = null,
+        int? fixedPort = null
+    )
+    {
+        var port = fixedPort ?? FreePorts.AllocateTcp();
+        var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
+        builder
+            .WebHost.UseKestrelCore()
+            .UseUrls($"http://127.0.0.1:{port}")
+            .ConfigureKestrel(kestrel => WebEndpoints.ConfigureLimits(kestrel.Limits));
+        builder.Services.AddRoutingCore();
+        builder.Logging.ClearProviders();
+        var app = builder.Build();
+        app.UseRouting();
+        app.MapRingPages(inspector, time ?? TimeProvider.System);
+        await app.StartAsync();
+        return new WebHostHarness(app, port);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _app.StopAsync();
+        await _app.DisposeAsync();
+    }
+}

@@ -1,0 +1,50 @@
+using System.IO.Pipelines;
+using System.Text;
+using Microsoft.AspNetCore.Connections;
+using Ordo.Classics.Core.Files;
+using Ordo.Classics.Files;
+using Ordo.Classics.Hosting;
+using Ordo.Systems.Hosting;
+
+namespace Ordo.Classics.Tests.Files;
+
+public sealed class ZabTransportTests
+{
+    private const long Token = 55;
+
+    [Fact]
+    public async Task Follower_info_with_a_wrong_token_does_not_disconnect_the_real_follower()
+    {
+        using var stop = new CancellationTokenSource();
+
+        // The loop never runs, so it needs no node and no journal. It only queues what the port posts.
+        var loop = new NodeEventLoop<Message>(node: null!, journal: null!, send: (_, _) => { }, print: _ => { });
+        var transport = new ZabTransport([new FilesServerConfig(1, "127.0.0.1", 1, 2, 3)], Token, loop, stop.Token);
+        var (real, realResponses) = await ConnectAsync(Token);
+        var (forged, _) = await ConnectAsync(Token + 1);
+
+        var servingReal = transport.ServeAsync(real);
+        await transport.ServeAsync(forged);
+        Assert.False(servingReal.IsCompleted);
+        transport.Send(peer: 1, new Heartbeat(7));
+        Assert.Equal(new Heartbeat(7), await PeerStream.ReadAsync(realResponses, stop.Token));
+
+        await stop.CancelAsync();
+        await servingReal;
+    }
+
+    /// <summary>Returns a connection on which server 1 has sent <c>follower_info</c>, and what it receives.</summary>
+    private static async Task<(ConnectionContext Connection, PipeReader Responses)> ConnectAsync(long token)
+    {
+        var (requests, responses) = (new Pipe(), new Pipe());
+        var info = new FollowerInfo(new ElectionRank(1, default), SessionId: 7, AcceptedEpoch: 0, 0, 0, token);
+        await requests.Writer.WriteAsync(Encoding.ASCII.GetBytes(PeerProtocol.Format(info)));
+
+        var connection = new DefaultConnectionContext { Transport = new DuplexPipe(requests.Reader, responses.Writer) };
+        var connections = new ConnectionTable.Group(new ConnectionTable(capacity: 1), maxConnections: 1);
+        connection.Features.Set(connections.Add(close: () => { }));
+        return (connection, responses.Reader);
+    }
+
+    private sealed record DuplexPipe(PipeReader Input, PipeWriter Output) : IDuplexPipe;
+}

@@ -1,0 +1,120 @@
+using System.Net.Sockets;
+using System.Text;
+using Ordo.Classics.Files;
+using Ordo.Classics.Tests.Primary;
+
+namespace Ordo.Classics.Tests.Hosting;
+
+/// <summary>Ports receive more silent connections than the server's process has file descriptors.</summary>
+[Tier(TestTier.Integration)]
+public sealed class ConnectionFloodTests : IDisposable
+{
+    private const int FileDescriptorLimit = 600;
+
+    private readonly TemporaryFolder _folder = new();
+    private readonly List<TcpClient> _idleConnections = [];
+
+    [Fact]
+    public async Task Sequencer_issues_IDs_while_idle_connections_exceed_the_descriptor_limit()
+    {
+        var port = FreePorts.AllocateRange(3);
+        File.WriteAllLines(
+            _folder["config.py"],
+            ["HOST = \"127.0.0.1\"", $"sequencer_port = {port}", $"start_port = {port + 1}", "process_count = 2"]
+        );
+        await using var sequencer = Start(_folder, "sequencer --config config.py");
+        await sequencer.WaitForOutputLineAsync(line =>
+            line.StartsWith("Sequencer is now accepting", StringComparison.Ordinal)
+        );
+
+        await OpenIdleConnectionsAsync(port + 1, port + 2);
+        Assert.Equal("1", await RequestAsync(port, "get"));
+        await sequencer.WaitForOutputLineAsync(line => line == $"{port + 1} Server is sending the id b'1'");
+        await sequencer.WaitForOutputLineAsync(line => line == $"{port + 2} Server is sending the id b'1'");
+        Assert.Equal(0, await sequencer.StopAsync());
+        Assert.Empty(sequencer.ErrorLines);
+    }
+
+    [Theory]
+    [InlineData("sequencer --servers 48", 976)]
+    [InlineData("primary", 1900)]
+    public async Task Rejects_too_many_servers_and_reports_the_required_descriptor_limit(string arguments, int limit)
+    {
+        File.WriteAllText(_folder["config.json"], """{"NO_OF_SERVERS": 25}""");
+        await using var process = Start(_folder, arguments);
+        Assert.Equal(1, await process.WaitForExitAsync());
+        Assert.Contains($"'ulimit -n {limit}'", Assert.Single(process.ErrorLines), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Primary_issues_IDs_while_idle_connections_exceed_the_descriptor_limit()
+    {
+        await using var cluster = new PrimaryClusterHarness();
+        cluster.Configure(servers: 2);
+        var servers = cluster.Track(
+            Start(cluster.Folder, $"primary {string.Join(' ', PrimaryClusterHarness.LongTimeoutArguments)}")
+        );
+        await PrimaryClusterHarness.WaitForLogMessageAsync(servers, "Server 1 is READY");
+        await PrimaryClusterHarness.WaitForLogMessageAsync(servers, "Server 2 is READY");
+
+        await OpenIdleConnectionsAsync(cluster.ControllerPort, cluster.InternalPort(1), cluster.ClientPort(2));
+        Assert.Equal(1, await cluster.GetIdAsync(2));
+        Assert.Equal(0, await servers.StopAsync());
+        Assert.Empty(servers.ErrorLines);
+    }
+
+    [Fact]
+    public async Task File_server_accepts_a_follower_while_idle_connections_exceed_the_descriptor_limit()
+    {
+        var port = FreePorts.AllocateRange(6);
+        File.WriteAllLines(
+            _folder["servers.config"],
+            [$"0 127.0.0.1 {port} {port + 1} {port + 2}", $"1 127.0.0.1 {port + 3} {port + 4} {port + 5}"]
+        );
+        await using var leader = Start(_folder, "files 1 servers.config");
+        await leader.WaitForOutputLineAsync(line =>
+            line.StartsWith("CLIENT_LISTENER: LISTENING", StringComparison.Ordinal)
+        );
+
+        await OpenIdleConnectionsAsync(port + 3, port + 4, port + 5);
+        await using var follower = Start(_folder, "files 0 servers.config");
+        await Eventually.TrueAsync("the leader creates the file", async () =>
+        {
+            var response = await RequestAsync(port + 5, Base64Message.Encode("create a"));
+            return Encoding.UTF8.GetString(Convert.FromBase64String(response)).Contains("FILE 'a'");
+        });
+        Assert.Equal(0, await leader.StopAsync());
+        Assert.Empty(leader.ErrorLines);
+    }
+
+    public void Dispose()
+    {
+        _idleConnections.ForEach(connection => connection.Dispose());
+        _folder.Dispose();
+    }
+
+    private static TestProcess Start(TemporaryFolder folder, string arguments) =>
+        TestProcess.StartShell(folder.Path, $"ulimit -n {FileDescriptorLimit}; exec ./ordo classic {arguments}");
+
+    private static async Task<string> RequestAsync(int port, string request)
+    {
+        using var client = new TcpClient("127.0.0.1", port);
+        using var reader = new StreamReader(client.GetStream());
+        client.Client.Send(Encoding.ASCII.GetBytes(request));
+        client.Client.Shutdown(SocketShutdown.Send);
+        var cancellationToken = TestContext.Current.CancellationToken;
+        return await reader.ReadToEndAsync(cancellationToken).WaitAsync(Eventually.DefaultTimeout, cancellationToken);
+    }
+
+    private async Task OpenIdleConnectionsAsync(params int[] ports)
+    {
+        foreach (var port in ports)
+        {
+            for (var count = 0; count < FileDescriptorLimit; count++)
+            {
+                _idleConnections.Add(new TcpClient());
+                await _idleConnections[^1].ConnectAsync("127.0.0.1", port, TestContext.Current.CancellationToken);
+            }
+        }
+    }
+}

@@ -1,0 +1,152 @@
+using Ordo.Classics.Core;
+using Ordo.Classics.Core.Primary;
+using Ordo.Primitives;
+using static Ordo.Classics.Core.Primary.NumberJumpFilter;
+
+namespace Ordo.Classics.Tests.Primary;
+
+/// <summary>Sends high numbers to server 2 of 3, under both protocols.</summary>
+public sealed class NumberJumpFilterTests
+{
+    private const long Incarnation = 1000;
+
+    private readonly Effects<Message> _effects = new();
+    private INode<Message> _node = null!;
+    private Instant _now;
+
+    [Fact]
+    public void Message_with_an_extreme_number_in_any_field_is_dropped_and_logged()
+    {
+        var epoch = new Epoch(Number: 5, BaseId: 40);
+        Message[] messages =
+        [
+            new Prepare(MaxNumber),
+            new Promise(MaxNumber, LastId: 40),
+            new Promise(View: 4, MaxNumber),
+            new UpdateId(MaxNumber, Id: 41, Requester: 1, RequestIds: [], IsCommitted: false),
+            new UpdateId(View: 4, MaxNumber, Requester: 1, RequestIds: [], IsCommitted: false),
+            new UpdateAck(MaxNumber, Id: 40, LastId: 40),
+            new UpdateAck(View: 4, Id: 40, MaxNumber),
+            new StatusResponse(Incarnation, HasState: true, HasPrimary: false, MaxNumber, LastId: 40),
+            new StatusResponse(Incarnation, HasState: true, HasPrimary: false, View: 4, MaxNumber),
+            new LegacyUpdateId(MaxNumber, Requester: 2),
+            new JoinEpochMessage(epoch with { Number = MaxNumber }, IsResponse: false),
+            new JoinEpochMessage(epoch with { BaseId = MaxNumber }, IsResponse: false),
+            new MulticastRequest(epoch with { Number = MaxNumber }, SequenceNumber: 0, LogicalTime: 1, RequestId: 7),
+            new MulticastRequest(epoch with { BaseId = MaxNumber }, SequenceNumber: 0, LogicalTime: 1, RequestId: 7),
+            new MulticastRequest(epoch, SequenceNumber: 0, MaxNumber, RequestId: 7),
+            new MulticastRequestAck(
+                epoch with
+                {
+                    Number = MaxNumber,
+                },
+                SequenceNumber: 0,
+                Clock: 2,
+                LogicalTime: 1,
+                Requester: 3
+            ),
+            new MulticastRequestAck(
+                epoch with
+                {
+                    BaseId = MaxNumber,
+                },
+                SequenceNumber: 0,
+                Clock: 2,
+                LogicalTime: 1,
+                Requester: 3
+            ),
+            new MulticastRequestAck(epoch, SequenceNumber: 0, MaxNumber, LogicalTime: 1, Requester: 3),
+            new MulticastRequestAck(epoch, SequenceNumber: 0, Clock: 2, MaxNumber, Requester: 3),
+        ];
+        Assert.All(messages, message =>
+        {
+            var protocol = message is EpochMessage ? OrderingProtocol.Multicast : OrderingProtocol.Primary;
+            Start(protocol, new ServerState(protocol, ServerCount: 3, View: 4, LastId: 40));
+            Receive(1, message);
+            Assert.Empty(_effects.Records);
+            Assert.Empty(_effects.Messages);
+            Assert.Contains("dropped a message", Assert.Single(_effects.ConsoleLines), StringComparison.Ordinal);
+        });
+    }
+
+    [Fact]
+    public void Flood_of_rising_numbers_advances_the_id_by_one_jump_per_tick()
+    {
+        Start(OrderingProtocol.Primary, new ServerState(OrderingProtocol.Primary, ServerCount: 3, View: 1, LastId: 0));
+        for (var ticks = 0; ticks < 3; ticks++)
+        {
+            for (var jumps = 1; jumps <= 100; jumps++)
+            {
+                Receive(1, CreateHeartbeat(jumps * MaxJump));
+            }
+
+            Assert.Equal((ticks + 1) * MaxJump, ServerState.Decode(_effects.Records)?.LastId);
+            Tick();
+        }
+    }
+
+    [Fact]
+    public void Backup_that_is_far_behind_catches_up()
+    {
+        Start(OrderingProtocol.Primary, new ServerState(OrderingProtocol.Primary, ServerCount: 3, View: 1, LastId: 40));
+        AssertCatchesUp(id => Receive(1, CreateHeartbeat(id)));
+    }
+
+    [Fact]
+    public void Empty_backup_catches_up()
+    {
+        Start(OrderingProtocol.Primary, stored: null);
+        AssertCatchesUp(id =>
+        {
+            Receive(1, new StatusResponse(Incarnation, HasState: true, HasPrimary: true, View: 1, id));
+            Receive(3, new StatusResponse(Incarnation, HasState: true, HasPrimary: true, View: 1, id));
+        });
+    }
+
+    [Fact]
+    public void Empty_multicast_server_catches_up()
+    {
+        Start(OrderingProtocol.Multicast, stored: null);
+        AssertCatchesUp(id => Receive(1, new JoinEpochMessage(new Epoch(Number: 9, id), IsResponse: false)));
+    }
+
+    private static UpdateId CreateHeartbeat(long id) =>
+        new(View: 1, id, Requester: 1, RequestIds: [], IsCommitted: false);
+
+    /// <summary>The other servers repeat their ID at every tick. It is 50 jumps ahead.</summary>
+    private void AssertCatchesUp(Action<long> sendId)
+    {
+        const int Jumps = 50;
+        for (var ticks = 1; ticks < Jumps; ticks++)
+        {
+            sendId(Jumps * MaxJump);
+            Assert.Empty(_effects.Records);
+            Tick();
+        }
+
+        sendId(Jumps * MaxJump);
+        Assert.Equal(Jumps * MaxJump, ServerState.Decode(_effects.Records)?.LastId);
+    }
+
+    private void Start(OrderingProtocol protocol, ServerState? stored)
+    {
+        var settings = new NodeSettings(
+            ServerNumber: 2,
+            ServerCount: 3,
+            NodeSettings.DefaultFailureTimeout,
+            Incarnation
+        );
+        _node = NodeFactory.Create(protocol, settings, stored);
+        _node.Start(_now, _effects);
+        _effects.Clear();
+    }
+
+    private void Receive(int from, Message message) => _node.Receive(Address.ForNode(from), message, _now, _effects);
+
+    private void Tick()
+    {
+        _now += NodeSettings.TickInterval;
+        _node.Tick(_now, _effects);
+        _effects.Clear();
+    }
+}

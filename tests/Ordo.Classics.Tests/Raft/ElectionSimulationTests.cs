@@ -1,0 +1,49 @@
+using Ordo.Primitives;
+
+namespace Ordo.Classics.Tests.Raft;
+
+/// <summary>Forces many elections in a row, on simulated time.</summary>
+public sealed class ElectionSimulationTests
+{
+    private static readonly int ElectionCount = TestRun.ChooseRounds(defaultTier: 200, higherTiers: 1000);
+
+    [Theory]
+    [InlineData(3)]
+    [InlineData(5)]
+    public void Forced_elections_have_one_leader_per_term_and_lose_no_committed_value(int serverCount)
+    {
+        var seed = (ulong)TestSeed.Get();
+        var servers = new SimulatedRaftCluster(serverCount, seed);
+        var writes = new List<Task<bool>>();
+        for (var election = 0; election < ElectionCount; election++)
+        {
+            RunUntil(servers, () => servers.Leader != servers.IsolatedMember && !servers.Leader.IsNone);
+            writes.Add(servers[servers.Leader].SetValueAsync($"key{election}", $"{election}"));
+            RunUntil(servers, () => writes[^1].IsCompleted || servers.Leader == servers.IsolatedMember);
+            servers.IsolatedMember = servers.Leader;
+        }
+
+        servers.IsolatedMember = MemberId.None;
+        RunUntil(servers, () =>
+            servers.Servers.All(server => server.Values.Count == servers.Servers.Max(other => other.Values.Count))
+            && writes[^1].IsCompleted
+        );
+        var committed = Enumerable
+            .Range(0, ElectionCount)
+            .Where(number => writes[number] is { IsCompleted: true, Result: true })
+            .ToList();
+        Assert.True(committed.Count > ElectionCount / 2, $"{committed.Count} writes were committed.");
+        Assert.All(servers.Servers, server =>
+            Assert.All(committed, number => Assert.Equal($"{number}", server.Values[$"key{number}"]))
+        );
+    }
+
+    private static void RunUntil(SimulatedRaftCluster servers, Func<bool> condition)
+    {
+        for (var steps = 0; !condition(); steps++)
+        {
+            Assert.True(steps < 1_000_000, "Nothing comes of it.");
+            servers.Step();
+        }
+    }
+}

@@ -1,0 +1,120 @@
+using System.Globalization;
+using System.Text.Json;
+
+namespace Ordo.Classics.Tests.Raft;
+
+/// <summary>Servers of a configuration as processes, and a foreign client that calls them (raft_peer.py).</summary>
+internal sealed class RaftClusterHarness : IAsyncDisposable
+{
+    private static readonly string[] RequiredPythonModules = ["grpc", "grpc_tools.protoc"];
+
+    private readonly TemporaryFolder _folder = new();
+    private readonly Dictionary<int, TestProcess> _running = [];
+    private readonly int _basePort;
+    private TestProcess? _client;
+
+    /// <summary>Configures some servers, and starts the first of them.</summary>
+    public RaftClusterHarness(int count, int? startedCount = null)
+    {
+        _basePort = FreePorts.AllocateRange(count);
+        File.WriteAllText(
+            _folder["config.conf"],
+            string.Join('\n', Enumerable.Range(0, count).Select(id => $"{id} 127.0.0.1 {_basePort + id}"))
+        );
+        for (var id = 0; id < (startedCount ?? count); id++)
+        {
+            Start(id);
+        }
+    }
+
+    public string Folder => _folder.Path;
+
+    public IReadOnlyCollection<int> RunningIds => _running.Keys;
+
+    public TestProcess this[int id] => _running[id];
+
+    public string GetAddress(int id) => $"127.0.0.1:{_basePort + id}";
+
+    /// <summary>What a server has printed.</summary>
+    public string GetOutput(int id) => string.Join('\n', _running[id].OutputLines);
+
+    public void Start(int id) => _running[id] = TestProcess.StartOrdo(_folder.Path, "classic", "raft", $"{id}");
+
+    public async Task KillAsync(int id)
+    {
+        await _running[id].KillAsync();
+        _running.Remove(id);
+    }
+
+    /// <summary>A server of the election lab, written in Python, in the place of one of ours.</summary>
+    public async Task<TestProcess> StartLegacyElectionServerAsync(int id)
+    {
+        var server = Python.StartScript("Raft/raft_peer.py", RequiredPythonModules, "server", GetAddress(id));
+        await server.WaitForOutputLineAsync(line => line == "listens");
+        return server;
+    }
+
+    /// <summary>
+    /// Starts a Python server of the log replication lab (lab7_server.py). It counts among the running servers.
+    /// </summary>
+    public void StartLegacyReplicationServer(int id) =>
+        _running[id] = Python.StartScript(
+            "Raft/lab7_server.py",
+            RequiredPythonModules,
+            $"{id}",
+            _folder["config.conf"]
+        );
+
+    /// <summary>What a server printed last about itself.</summary>
+    public (string State, int Term) GetState(int id)
+    {
+        var tokens = _running[id]
+            .OutputLines.LastOrDefault(line => line.StartsWith("I am a ", StringComparison.Ordinal))
+            ?.Split(' ', '.');
+        return tokens is null ? ("", -1) : (tokens[3], int.Parse(tokens[^1], CultureInfo.InvariantCulture));
+    }
+
+    /// <summary>The one that leads all that run, and its term; waits for it.</summary>
+    public async Task<(int Id, int Term)> WaitForLeaderAsync()
+    {
+        var leaders = new List<(int Id, int Term)>();
+        await Eventually.TrueAsync("one server leads the others", () =>
+        {
+            var states = _running.Keys.Select(id => (Id: id, Status: GetState(id))).ToList();
+            leaders =
+            [
+                .. states
+                    .Where(server => server.Status.State == "leader")
+                    .Select(server => (server.Id, server.Status.Term)),
+            ];
+            return leaders.Count == 1 && states.All(server => server.Status.Term == leaders[0].Term);
+        });
+        return leaders[0];
+    }
+
+    /// <summary>Calls a server as a client of others does.</summary>
+    /// <returns>The answer as JSON; for a call that failed its code and text.</returns>
+    public async Task<string> CallAsync(int id, string method, object? request = null)
+    {
+        _client ??= Python.StartScript("Raft/raft_peer.py", RequiredPythonModules, "client");
+        await _client.WriteInputLineAsync(
+            $"{GetAddress(id)} {method} {JsonSerializer.Serialize(request ?? new object())}"
+        );
+        return await _client.WaitForNextOutputLineAsync(_ => true);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        foreach (var server in _running.Values)
+        {
+            await server.DisposeAsync();
+        }
+
+        if (_client is not null)
+        {
+            await _client.DisposeAsync();
+        }
+
+        _folder.Dispose();
+    }
+}

@@ -1,0 +1,33 @@
+namespace Ordo.Classics.Tests.Raft;
+
+/// <summary>Runs the sample session of RAFT.md in a shell, on free ports.</summary>
+[Tier(TestTier.Integration)]
+public sealed class RaftDocumentationTests
+{
+    private const string DocPath = "systems/Ordo.Classics/docs/RAFT.md";
+
+    [Fact]
+    public async Task Sample_session_output_matches_the_documentation()
+    {
+        var documentation = File.ReadAllText(Repository.GetFullPath(DocPath)).ReplaceLineEndings("\n");
+        var commands = MarkdownGuide.ReadShellCommands(DocPath);
+        Assert.Equal([true, false], commands.Select(command => command.IsServer));
+        await using var cluster = new RaftClusterHarness(3, startedCount: 0);
+        await using var servers = TestProcess.StartShell(cluster.Folder, $"exec {commands[0].Line}");
+        await servers.WaitForOutputLineAsync(line => line.Contains("| I am a leader", StringComparison.Ordinal));
+
+        // The session is repeated, because a follower learns of a commit only with the next heartbeat.
+        var session = commands[1].Line.Replace("127.0.0.1 5000", cluster.GetAddress(0), StringComparison.Ordinal);
+        var output = "";
+        await Eventually.TrueAsync(
+            () => $"the page shows this output:\n{output}",
+            async () =>
+            {
+                await using var client = TestProcess.StartShell(cluster.Folder, session);
+                output = string.Join('\n', (await client.WaitForResultAsync()).AssertSuccess());
+                return documentation.Contains($"```text\n{output}\n```", StringComparison.Ordinal);
+            }
+        );
+        Assert.Equal(0, await servers.InterruptAsync());
+    }
+}

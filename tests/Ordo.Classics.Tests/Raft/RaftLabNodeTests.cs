@@ -1,0 +1,154 @@
+using Google.Protobuf;
+using Ordo.Classics.Raft;
+using Ordo.Classics.Raft.Wire;
+using Ordo.Primitives;
+
+namespace Ordo.Classics.Tests.Raft;
+
+/// <summary>Server 0 of three, with the test in the place of the other two.</summary>
+public sealed class RaftLabNodeTests
+{
+    private readonly List<string> _outputLines = [];
+    private readonly List<string> _warnings = [];
+    private readonly RaftLabNode _server;
+    private Instant _now;
+
+    public RaftLabNodeTests()
+    {
+        var config = RaftConfig.Parse(["0 127.0.0.1 5000", "1 127.0.0.1 5001", "2 127.0.0.1 5002"], "config.conf");
+        _server = new RaftLabNode(
+            config,
+            config.FindMemberId(0),
+            _outputLines.Add,
+            _warnings.Add,
+            (ulong)TestSeed.Get(),
+            _now
+        );
+    }
+
+    [Fact]
+    public void New_leader_appends_no_entry_if_its_log_is_committed()
+    {
+        Assert.True(Append(term: 1, previous: (0, 0), commit: 1, CreateEntry(1, 1, "a")));
+
+        Assert.Empty(WinElection());
+    }
+
+    [Fact]
+    public void New_leader_commits_earlier_entries_with_a_no_op_in_the_legacy_layout()
+    {
+        Assert.True(Append(term: 4, previous: (0, 0), commit: 0, CreateEntry(1, 4, "a")));
+
+        var noOp = Assert.Single(WinElection());
+
+        // Field 1 is index 2, field 2 is term 5, and field 3 holds two empty strings.
+        Assert.Equal("0802" + "1005" + "1A00" + "1A00", Convert.ToHexString(noOp.ToByteArray()));
+        Assert.Equal(["a"], _server.Values.Keys);
+    }
+
+    [Fact]
+    public void Timed_out_candidate_steps_down_for_one_timeout_and_ignores_late_votes()
+    {
+        Tick();
+        var request = _server.DrainOutgoingCalls()[0];
+        Tick();
+        var lostAt = _now;
+        Assert.Equal(["Votes received", "I am a follower. Term: 1"], _outputLines.TakeLast(2));
+
+        _server.Receive(request.To, request.ToRaftMessage(new RequestVoteResponse { Term = 1, Result = true }), _now);
+        Assert.True(_server.Leader.IsNone);
+        Assert.Empty(_server.DrainOutgoingCalls());
+
+        Tick();
+        Assert.InRange((_now - lostAt).TotalMilliseconds, 150, 300);
+        Assert.Equal(["The leader is dead", "I am a candidate. Term: 2", "Voted for node 0"], _outputLines.TakeLast(3));
+    }
+
+    [Theory]
+    [InlineData(1, 0)] // An entry in another field layout.
+    [InlineData(2, 1)] // It does not follow the previous index.
+    [InlineData(1, 2)] // Its term is later than the leader's.
+    public void Invalid_entry_is_rejected_but_counts_as_a_heartbeat(int index, int term)
+    {
+        Assert.False(Append(term: 1, previous: (0, 0), commit: 1, CreateEntry(index, term, "a")));
+
+        Assert.Empty(_server.Values);
+        Assert.False(_server.Leader.IsNone);
+    }
+
+    [Fact]
+    public void Rejects_an_append_that_conflicts_with_a_committed_entry()
+    {
+        Assert.True(Append(term: 1, previous: (0, 0), commit: 1, CreateEntry(1, 1, "a")));
+
+        Assert.False(Append(term: 2, previous: (1, 2), commit: 2, CreateEntry(2, 2, "c")));
+        Assert.False(Append(term: 2, previous: (0, 0), commit: 2, CreateEntry(1, 2, "b"), CreateEntry(2, 2, "c")));
+
+        Assert.Equal(["a"], _server.Values.Keys);
+        Assert.Equal("I am a follower. Term: 2", _outputLines[^1]);
+        Assert.Contains("leader 1 conflicts", Assert.Single(_warnings), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(7, 1)]
+    [InlineData(0, 1)]
+    [InlineData(1, int.MaxValue)]
+    [InlineData(1, int.MinValue)]
+    public void Request_with_an_invalid_sender_or_term_has_no_effect(int sender, int term)
+    {
+        Assert.False(
+            _server
+                .HandleRequestVote(new RequestVoteRequest { CandidateId = sender, CandidateTerm = term }, _now)
+                .Result
+        );
+        Assert.False(
+            _server.HandleAppendEntries(new AppendEntriesRequest { LeaderId = sender, LeaderTerm = term }, _now).Success
+        );
+
+        Assert.Equal(["I am a follower. Term: 0"], _outputLines);
+    }
+
+    private static Entry CreateEntry(int index, int term, string key) =>
+        new()
+        {
+            Index = index,
+            Term = term,
+            Command = { key, "value" },
+        };
+
+    private bool Append(int term, (int Index, int Term) previous, int commit, params Entry[] entries)
+    {
+        var request = new AppendEntriesRequest
+        {
+            LeaderTerm = term,
+            LeaderId = 1,
+            PrevLogIndex = previous.Index,
+            PrevLogTerm = previous.Term,
+            LeaderCommit = commit,
+            Entries = { entries },
+        };
+        return _server.HandleAppendEntries(request, _now).Success;
+    }
+
+    private void Tick()
+    {
+        _now = _server.NextTickAt;
+        _server.Tick(_now);
+    }
+
+    /// <summary>Elects the server, acknowledges its first request to one follower, and returns those entries.</summary>
+    private List<Entry> WinElection()
+    {
+        Tick();
+        var vote = _server.DrainOutgoingCalls()[0];
+        _server.Receive(
+            vote.To,
+            vote.ToRaftMessage(new RequestVoteResponse { Term = _server.Term, Result = true }),
+            _now
+        );
+        var append = _server.DrainOutgoingCalls()[0];
+        var accepted = new AppendEntriesResponse { Term = _server.Term, Success = true };
+        _server.Receive(append.To, append.ToRaftMessage(accepted), _now);
+        return [.. ((AppendEntriesRequest)append.Request).Entries];
+    }
+}

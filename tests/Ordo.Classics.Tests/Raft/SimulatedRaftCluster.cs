@@ -1,0 +1,104 @@
+using Ordo.Classics.Raft;
+using Ordo.Classics.Raft.Wire;
+using Ordo.Primitives;
+
+namespace Ordo.Classics.Tests.Raft;
+
+/// <summary>
+/// Servers without ports in a time of their own: calls and answers take 1 to 20 ms each, and one of fifty is lost.
+/// </summary>
+internal sealed class SimulatedRaftCluster
+{
+    private readonly RaftConfig _config;
+    private readonly List<RaftLabNode> _servers;
+    private readonly SeededRandom _random;
+    private readonly PriorityQueue<Action, long> _pendingDeliveries = new();
+    private readonly Dictionary<int, MemberId> _leadersByTerm = [];
+    private Instant _now;
+
+    public SimulatedRaftCluster(int count, ulong seed)
+    {
+        _random = new SeededRandom(seed);
+        _config = RaftConfig.Parse(
+            Enumerable.Range(0, count).Select(id => $"{id} 127.0.0.1 {50_000 + id}"),
+            "config.conf"
+        );
+        _servers =
+        [
+            .. _config.Members.Select(member => new RaftLabNode(
+                _config,
+                member,
+                _ => { },
+                Assert.Fail,
+                _random.NextUInt64(),
+                _now
+            )),
+        ];
+    }
+
+    /// <summary>The server that hears nobody and is not heard.</summary>
+    public MemberId IsolatedMember { get; set; }
+
+    /// <summary>The leader of the newest term, cut off or not.</summary>
+    public MemberId Leader => _leadersByTerm.Count == 0 ? MemberId.None : _leadersByTerm[_leadersByTerm.Keys.Max()];
+
+    public IReadOnlyList<RaftLabNode> Servers => _servers;
+
+    public RaftLabNode this[MemberId member] => _servers[member.Value - 1];
+
+    /// <summary>Lets the next thing happen: something arrives, or the timer of a server rings.</summary>
+    public void Step()
+    {
+        var nextToTick = _config.Members.MinBy(member => this[member].NextTickAt.Microseconds);
+        if (
+            _pendingDeliveries.TryPeek(out var deliver, out var deliveryTime)
+            && deliveryTime <= this[nextToTick].NextTickAt.Microseconds
+        )
+        {
+            _pendingDeliveries.Dequeue();
+            _now = Instant.Max(_now, new(deliveryTime));
+            deliver();
+        }
+        else
+        {
+            _now = Instant.Max(_now, this[nextToTick].NextTickAt);
+            this[nextToTick].Tick(_now);
+        }
+
+        foreach (var member in _config.Members)
+        {
+            SendCallsAndCheckLeader(member);
+        }
+    }
+
+    /// <summary>Makes the calls of a server, and checks whom it takes for its leader.</summary>
+    private void SendCallsAndCheckLeader(MemberId member)
+    {
+        foreach (var call in this[member].DrainOutgoingCalls())
+        {
+            Send(member, call.To, () =>
+            {
+                var response = call.Request is RequestVoteRequest vote
+                    ? call.ToRaftMessage(this[call.To].HandleRequestVote(vote, _now))
+                    : call.ToRaftMessage(this[call.To].HandleAppendEntries((AppendEntriesRequest)call.Request, _now));
+                Send(call.To, member, () => this[member].Receive(call.To, response, _now));
+            });
+        }
+
+        if (this[member].Leader is { IsNone: false } leader && !_leadersByTerm.TryAdd(this[member].Term, leader))
+        {
+            Assert.Equal(_leadersByTerm[this[member].Term], leader);
+        }
+    }
+
+    private void Send(MemberId from, MemberId to, Action deliver)
+    {
+        if (!_random.NextBool(0.02))
+        {
+            _pendingDeliveries.Enqueue(
+                () => (IsolatedMember == from || IsolatedMember == to ? () => { } : deliver)(),
+                _now.Microseconds + _random.NextInRange(1_000, 20_000)
+            );
+        }
+    }
+}

@@ -1,0 +1,103 @@
+using Ordo.Cli.Bench;
+using Ordo.CommandLine;
+
+namespace Ordo.Cli.Tests.Bench;
+
+/// <summary>Three members, the last of which leads, that answer at once.</summary>
+internal sealed class FakeWorkload : IWorkload
+{
+    private static readonly TimeSpan SlowRequestDelay = TimeSpan.FromMilliseconds(1);
+
+    private readonly Lock _lock = new();
+    private readonly List<int> _requestedMembers = [];
+    private readonly List<(int Count, TaskCompletionSource Reached)> _waiters = [];
+    private long _lastId;
+    private int _usageCounter;
+
+    public int MemberCount => 3;
+
+    public long SkippedId { get; init; }
+
+    public long FailAtId { get; init; }
+
+    /// <summary>
+    /// How many requests are answered at once. Those behind them take a moment each, so that none of a test's recorders
+    /// is full before a busy machine ends the run.
+    /// </summary>
+    public int FastRequestCount { get; set; } = 1_000;
+
+    /// <summary>No request is answered until this task completes.</summary>
+    public Task ResponseGate { get; init; } = Task.CompletedTask;
+
+    public int InFlightCount { get; private set; }
+
+    public IReadOnlyList<int> RequestedMembers
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return [.. _requestedMembers];
+            }
+        }
+    }
+
+    /// <summary>Who leads, each time somebody asks; then the last member.</summary>
+    public Queue<int> Leaders { get; init; } = new();
+
+    public Task<int> FindLeaderAsync(CancellationToken stop) =>
+        Task.FromResult(Leaders.TryDequeue(out var leader) ? leader : 2);
+
+    public void BeginRun() => _lastId = 0;
+
+    /// <summary>Completes when so many more requests than now were answered.</summary>
+    public Task WaitForResponsesAsync(int additionalCount)
+    {
+        lock (_lock)
+        {
+            var reached = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            _waiters.Add((_requestedMembers.Count + additionalCount, reached));
+            return reached.Task;
+        }
+    }
+
+    public async ValueTask<long> SendRequestAsync(int member)
+    {
+        bool isFast;
+        lock (_lock)
+        {
+            InFlightCount++;
+            isFast = _requestedMembers.Count < FastRequestCount;
+        }
+
+        await ResponseGate;
+        if (isFast)
+        {
+            await Task.Yield();
+        }
+        else
+        {
+            using var delayTimer = new PeriodicTimer(SlowRequestDelay);
+            await delayTimer.WaitForNextTickAsync();
+        }
+
+        lock (_lock)
+        {
+            InFlightCount--;
+            _requestedMembers.Add(member);
+            _lastId += _lastId + 1 == SkippedId ? 2 : 1;
+            foreach (var (count, reached) in _waiters)
+            {
+                if (_requestedMembers.Count >= count)
+                {
+                    reached.TrySetResult();
+                }
+            }
+
+            return _lastId == FailAtId ? throw new CommandException("no more") : _lastId;
+        }
+    }
+
+    public MemberResourceUsage GetResourceUsage() =>
+        new(_usageCounter, TimeSpan.FromSeconds(_usageCounter), _usageCounter++);
+}

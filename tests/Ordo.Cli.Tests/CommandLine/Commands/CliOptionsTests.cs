@@ -1,0 +1,96 @@
+using System.CommandLine;
+
+namespace Ordo.CommandLine.Tests.Commands;
+
+/// <summary>What the shared options take, and the one line with which they refuse the rest.</summary>
+public sealed class CliOptionsTests
+{
+    private readonly Option<long?> _number = CliOptions.NumberOption("--count", "How many.", 1, 100);
+    private readonly Option<long?> _unboundedNumber = CliOptions.NumberOption(
+        "--start",
+        "The first.",
+        0,
+        long.MaxValue
+    );
+    private readonly Option<TimeSpan?> _seconds = CliOptions.SecondsOption("--seconds", "How long.", 0.5, 60);
+    private readonly Option<string?> _shell = new("--shell")
+    {
+        CustomParser = CliOptions.CreateValidatingParser(name =>
+            name == "bash" ? null : $"The shell must be bash, not '{name}'"
+        ),
+    };
+
+    [Theory]
+    [InlineData("1", 1L)]
+    [InlineData("100", 100L)]
+    public void Accepts_a_number_in_range(string text, long expected)
+    {
+        Assert.Equal(expected, Parse("--count", text).GetValue(_number));
+    }
+
+    [Theory]
+    [InlineData("0")]
+    [InlineData("101")]
+    [InlineData("-1")]
+    [InlineData("1.5")]
+    [InlineData("1,000")]
+    [InlineData("many")]
+    [InlineData("99999999999999999999")]
+    public void Rejects_an_invalid_number_and_states_the_range(string text)
+    {
+        Assert.Equal($"--count must be 1 to 100, not '{text}'", Assert.Single(Parse("--count", text).Errors).Message);
+    }
+
+    [Fact]
+    public void Error_for_an_unbounded_range_states_only_the_minimum() =>
+        Assert.Equal("--start must be 0 or more, not '-1'", Assert.Single(Parse("--start", "-1").Errors).Message);
+
+    [Theory]
+    [InlineData("0.5", 500)]
+    [InlineData("60", 60_000)]
+    public void Parses_a_duration_in_seconds(string text, int milliseconds)
+    {
+        Assert.Equal(TimeSpan.FromMilliseconds(milliseconds), Parse("--seconds", text).GetValue(_seconds));
+    }
+
+    [Theory]
+    [InlineData("0.4")]
+    [InlineData("61")]
+    [InlineData("NaN")]
+    [InlineData("1e1")]
+    [InlineData("0,5")]
+    public void Rejects_an_out_of_range_or_malformed_duration(string text)
+    {
+        Assert.Equal(
+            $"--seconds must be 0.5 to 60 seconds, not '{text}'",
+            Assert.Single(Parse("--seconds", text).Errors).Message
+        );
+    }
+
+    [Fact]
+    public void Omitted_options_are_null()
+    {
+        var parseResult = Parse();
+        Assert.Empty(parseResult.Errors);
+        Assert.Null(parseResult.GetValue(_number));
+        Assert.Null(parseResult.GetValue(_seconds));
+    }
+
+    [Fact]
+    public void Rejects_an_invalid_value_with_the_validator_message()
+    {
+        Assert.Equal("bash", Parse("--shell", "bash").GetValue(_shell));
+        Assert.Equal("The shell must be bash, not 'fish'", Assert.Single(Parse("--shell", "fish").Errors).Message);
+    }
+
+    [Fact]
+    public void Description_includes_the_range()
+    {
+        Assert.Equal("How many. [1 to 100]", _number.Description);
+        Assert.Equal("The first. [0 or more]", _unboundedNumber.Description);
+        Assert.Equal("How long. [0.5 to 60 seconds]", _seconds.Description);
+    }
+
+    private ParseResult Parse(params string[] arguments) =>
+        new CliCommand("try", "Tries.") { _number, _unboundedNumber, _seconds, _shell }.Parse(arguments);
+}

@@ -1,0 +1,31 @@
+using System.Runtime.InteropServices;
+
+namespace Ordo.CommandLine.Tests.Commands;
+
+/// <summary>A signal that asks the process to stop cancels a token.</summary>
+/// <remarks>
+/// The handler is called directly, because a test process that runs under <c>nohup</c> never receives SIGHUP. The
+/// end-to-end tests send real signals to child processes.
+/// </remarks>
+public sealed class ShutdownSignalsTests
+{
+    [Fact]
+    public async Task First_signal_cancels_the_token_and_a_later_one_terminates()
+    {
+        var notifications = 0;
+        using var signals = new ShutdownSignals(() => notifications++);
+
+        Assert.False(WouldTerminate(signals));
+        Assert.True(signals.Token.IsCancellationRequested);
+
+        await Eventually.TrueAsync("a later signal is left to the operating system", () => WouldTerminate(signals));
+        Assert.Equal(1, notifications);
+    }
+
+    private static bool WouldTerminate(ShutdownSignals signals)
+    {
+        var signal = new PosixSignalContext(PosixSignal.SIGHUP);
+        signals.HandleSignal(signal);
+        return !signal.Cancel;
+    }
+}

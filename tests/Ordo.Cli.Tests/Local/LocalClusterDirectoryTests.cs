@@ -1,0 +1,74 @@
+using System.Net;
+using System.Net.Sockets;
+using Ordo.Cli.Local;
+using Ordo.CommandLine;
+using Ordo.Primitives;
+using Ordo.Server.Options;
+using Ordo.Server.Runtime;
+
+namespace Ordo.Cli.Tests.Local;
+
+/// <summary>What the first start of a cluster leaves behind, and what the next one makes of it.</summary>
+public sealed class LocalClusterDirectoryTests : IDisposable
+{
+    private readonly string _root = Directory.CreateTempSubdirectory("ordo-folder-").FullName;
+    private readonly int _freePort = ClusterPorts.FindFreeBasePort(3);
+
+    private string DataPath => Path.Combine(_root, "data");
+
+    public void Dispose() => Directory.Delete(_root, recursive: true);
+
+    [Fact]
+    public void Port_in_use_leaves_no_directory_behind()
+    {
+        using var listener = new TcpListener(IPAddress.Loopback, _freePort + 10);
+        listener.Start();
+        Assert.Contains("is taken", AssertOpenFails(3, _freePort).Message, StringComparison.Ordinal);
+        Assert.False(Directory.Exists(DataPath));
+    }
+
+    [Fact]
+    public void Directory_of_a_cluster_that_never_started_is_replaced()
+    {
+        Open(3, _freePort).Dispose();
+        using var recreated = Open(2, _freePort + 1);
+        Assert.Equal(ClusterFile.Create(2, _freePort + 1).Members, recreated.Cluster.Members);
+        Assert.False(Directory.Exists(Path.Combine(DataPath, "member-3")));
+    }
+
+    [Fact]
+    public void Directory_of_a_started_cluster_rejects_different_settings()
+    {
+        Open(3, _freePort).Dispose();
+        using (var member = MemberDirectory.Open(Path.Combine(DataPath, "member-3"), new MemberId(3)))
+        {
+            member.UpdateIdentity(member.Identity with { HasStarted = true });
+        }
+
+        Assert.Equal(CommandException.UsageExitCode, AssertOpenFails(2, _freePort).ExitCode);
+        Assert.Equal(CommandException.UsageExitCode, AssertOpenFails(3, _freePort + 1).ExitCode);
+        using var reopened = Open(null, null);
+        Assert.Equal(3, reopened.Cluster.Members.Count);
+    }
+
+    [Fact]
+    public void Missing_member_directory_prevents_replacing_the_cluster()
+    {
+        Open(3, _freePort).Dispose();
+        Directory.Delete(Path.Combine(DataPath, "member-1"), recursive: true);
+        Assert.Equal(CommandException.UsageExitCode, AssertOpenFails(2, _freePort).ExitCode);
+    }
+
+    [Fact]
+    public void File_at_the_data_path_is_reported_with_a_hint()
+    {
+        File.WriteAllText(DataPath, "a page");
+        Assert.Contains("Give --data a directory", AssertOpenFails(3, _freePort).Message, StringComparison.Ordinal);
+    }
+
+    private LocalClusterDirectory Open(int? members, int? basePort) =>
+        LocalClusterDirectory.Open(DataPath, members, basePort);
+
+    private CommandException AssertOpenFails(int? members, int? basePort) =>
+        Assert.Throws<CommandException>(() => Open(members, basePort));
+}

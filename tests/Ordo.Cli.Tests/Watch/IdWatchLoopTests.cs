@@ -1,0 +1,91 @@
+using Ordo.Cli.Clients;
+using Ordo.Cli.Watch;
+using Ordo.Client;
+
+namespace Ordo.Cli.Tests.Watch;
+
+/// <summary>The end of a watch, when ids are under way that nobody may lose without a word.</summary>
+public sealed class IdWatchLoopTests : IDisposable
+{
+    private readonly ManualTimeProvider _timers = new();
+    private readonly ConnectionMonitor _connections = new();
+    private readonly CancellationTokenSource _stop = new();
+    private readonly TaskCompletionSource<IdRange> _outcome = new();
+
+    [Fact]
+    public async Task Response_after_cancellation_is_counted_with_its_latency()
+    {
+        var statistics = new WatchStatistics(TimeProvider.System);
+        var watchTask = await StartAndCancelWatchAsync(statistics);
+        _timers.Advance(TimeSpan.FromMilliseconds(5));
+        _outcome.SetResult(new IdRange(8, 8));
+        await watchTask;
+        Assert.Equal(
+            (2, 8, 0, 0),
+            (statistics.IdCount, statistics.LastId, statistics.FailureCount, statistics.UnknownOutcomeCount)
+        );
+        Assert.Equal(TimeSpan.FromMilliseconds(5), statistics.LastLatency);
+    }
+
+    [Fact]
+    public async Task Missing_response_after_cancellation_counts_as_outcome_unknown()
+    {
+        var statistics = new WatchStatistics(TimeProvider.System);
+        var watchTask = await StartAndCancelWatchAsync(statistics);
+        (await _timers.WaitForNextTimerAsync()).Fire();
+        await watchTask;
+        Assert.Equal((1, 0, 1), (statistics.IdCount, statistics.FailureCount, statistics.UnknownOutcomeCount));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Error_after_cancellation_counts_as_failure_or_outcome_unknown(bool isOutcomeUnknown)
+    {
+        var statistics = new WatchStatistics(TimeProvider.System);
+        var watchTask = await StartAndCancelWatchAsync(statistics);
+        _outcome.SetException(
+            isOutcomeUnknown ? new OrdoOutcomeUnknownException("?") : new OrdoUnavailableException("no")
+        );
+        await watchTask;
+        Assert.Equal(isOutcomeUnknown ? (0, 1) : (1, 0), (statistics.FailureCount, statistics.UnknownOutcomeCount));
+    }
+
+    public void Dispose()
+    {
+        _connections.Dispose();
+        _stop.Dispose();
+    }
+
+    /// <summary>A watch that has printed 7 and was stopped while it waited for the next id.</summary>
+    private async Task<Task> StartAndCancelWatchAsync(WatchStatistics statistics)
+    {
+        var requestCount = 0;
+        var secondRequestSent = new TaskCompletionSource();
+        var watchTask = new IdWatchLoop(
+            new WatchOptions("s", Count: 1, TimeSpan.Zero, Json: false),
+            RequestIdsAsync,
+            _connections,
+            statistics,
+            TextWriter.Null,
+            _timers
+        ).RunAsync(_stop.Token);
+        await secondRequestSent.Task;
+        await _stop.CancelAsync();
+        return watchTask;
+
+        async Task<IdRange> RequestIdsAsync(CancellationToken stop)
+        {
+            if (++requestCount == 1)
+            {
+                return new IdRange(7, 7);
+            }
+
+            var canceled = new TaskCompletionSource();
+            await using var registration = stop.Register(canceled.SetResult);
+            secondRequestSent.SetResult();
+            await canceled.Task;
+            throw new OrdoCanceledException(_outcome.Task, stop);
+        }
+    }
+}

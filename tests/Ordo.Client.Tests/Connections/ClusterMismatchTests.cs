@@ -1,0 +1,160 @@
+using Ordo.Client.Tests.Members;
+
+namespace Ordo.Client.Tests.Connections;
+
+/// <summary>Ids of two clusters are never mixed.</summary>
+public sealed class ClusterMismatchTests
+{
+    [Fact]
+    public async Task Rejects_endpoints_of_two_clusters_before_issuing_an_ID()
+    {
+        var (cluster, otherCluster) = (new FakeCluster(), new FakeCluster());
+        await using var member = await FakeMember.StartAsync(cluster);
+        await using var foreignMember = await FakeMember.StartAsync(otherCluster);
+        await using var client = ClientHarness.CreateClient(
+            ClientHarness.CreateOptions(members: [member, foreignMember])
+        );
+        var rejected = await Assert.ThrowsAsync<OrdoRejectedException>(async () =>
+            await client.GetSequence("orders").NextAsync()
+        );
+        Assert.Equal(OrdoErrorCode.ClusterMismatch, rejected.ErrorCode);
+        Assert.Contains(cluster.Id.ToString(), rejected.Message, StringComparison.Ordinal);
+        Assert.Contains(otherCluster.Id.ToString(), rejected.Message, StringComparison.Ordinal);
+        Assert.Equal(
+            OrdoErrorCode.ClusterMismatch,
+            (
+                await Assert.ThrowsAsync<OrdoRejectedException>(() =>
+                    client.DescribeClusterAsync(TestContext.Current.CancellationToken)
+                )
+            ).ErrorCode
+        );
+        Assert.Equal((0, 0), (cluster.GetIssuedCount("orders"), otherCluster.GetIssuedCount("orders")));
+    }
+
+    [Fact]
+    public async Task Configured_cluster_ID_skips_members_of_other_clusters()
+    {
+        var (cluster, otherCluster) = (new FakeCluster(), new FakeCluster());
+        await using var member = await FakeMember.StartAsync(cluster);
+        await using var foreignMember = await FakeMember.StartAsync(otherCluster);
+        await using var client = ClientHarness.CreateClient(
+            CreateOptionsWithClusterId(cluster.Id, foreignMember, member)
+        );
+        Assert.Equal(1, await client.GetSequence("orders").NextAsync());
+        Assert.Equal(0, otherCluster.GetIssuedCount("orders"));
+    }
+
+    [Fact]
+    public async Task Rejects_a_member_that_restarts_in_another_cluster()
+    {
+        var (cluster, otherCluster) = (new FakeCluster(), new FakeCluster());
+        await using var member = await FakeMember.StartAsync(cluster);
+        await using var client = ClientHarness.CreateClient(ClientHarness.CreateOptions(members: member));
+        Assert.Equal(1, await client.GetSequence("orders").NextAsync());
+        await member.StopAsync();
+        await using var foreignMember = await FakeMember.StartAsync(otherCluster, port: member.Port);
+        var failure = await Assert.ThrowsAnyAsync<OrdoException>(async () =>
+            await client.GetSequence("orders").NextAsync()
+        );
+        if (failure is OrdoOutcomeUnknownException)
+        {
+            // The request left before the end of the connection was seen. The next one cannot.
+            failure = await Assert.ThrowsAnyAsync<OrdoException>(async () =>
+                await client.GetSequence("orders").NextAsync()
+            );
+        }
+
+        Assert.Equal(OrdoErrorCode.ClusterMismatch, Assert.IsType<OrdoRejectedException>(failure).ErrorCode);
+        Assert.Equal(0, otherCluster.GetIssuedCount("orders"));
+    }
+
+    [Fact]
+    public async Task Accepts_two_endpoints_for_the_same_member()
+    {
+        await using var member = await FakeMember.StartAsync(new FakeCluster());
+        await using var client = ClientHarness.CreateClient(
+            new OrdoClientOptions
+            {
+                Endpoints = [$"localhost:{member.Port}", member.Address],
+                Timeout = ClientHarness.LongTimeout,
+            }
+        );
+        Assert.Equal(1, await client.GetSequence("orders").NextAsync());
+    }
+
+    [Fact]
+    public async Task Rejects_an_address_reused_by_another_cluster_after_a_read()
+    {
+        var (cluster, otherCluster) = (new FakeCluster(), new FakeCluster());
+        await using var member = await FakeMember.StartAsync(cluster);
+        await using var client = ClientHarness.CreateClient(CreateOptionsWithClusterId(cluster.Id, member));
+        Assert.Null(await client.GetSequence("orders").GetAsync());
+        await member.StopAsync();
+        await using var foreignMember = await FakeMember.StartAsync(otherCluster, port: member.Port);
+        var rejected = await Assert.ThrowsAsync<OrdoRejectedException>(async () =>
+            await client.GetSequence("orders").NextAsync()
+        );
+        Assert.Equal(OrdoErrorCode.ClusterMismatch, rejected.ErrorCode);
+        rejected = await Assert.ThrowsAsync<OrdoRejectedException>(() => client.GetSequence("orders").GetAsync());
+        Assert.Equal(OrdoErrorCode.ClusterMismatch, rejected.ErrorCode);
+        Assert.Equal(0, otherCluster.GetIssuedCount("orders"));
+    }
+
+    [Fact]
+    public async Task In_flight_request_has_unknown_outcome_when_all_members_mismatch()
+    {
+        var (cluster, otherCluster) = (new FakeCluster(), new FakeCluster());
+        await using var member = await FakeMember.StartAsync(cluster);
+        await using var client = ClientHarness.CreateClient(ClientHarness.CreateOptions(members: member));
+        var received = new TaskCompletionSource();
+        member.BehaviorSelector = _ => ItemBehavior.ApplyWithoutReply;
+        member.OnItemReceived = _ => received.TrySetResult();
+        var call = client.GetSequence("orders").NextAsync().AsTask();
+        await received.Task;
+        await member.StopAsync();
+        await using var foreignMember = await FakeMember.StartAsync(otherCluster, port: member.Port);
+        var exception = await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() => call);
+        Assert.StartsWith("No member of the cluster is left", exception.Message, StringComparison.Ordinal); // It did not wait for its time to be over.
+        Assert.Equal((1, 0), (cluster.GetIssuedCount("orders"), otherCluster.GetIssuedCount("orders")));
+    }
+
+    [Fact]
+    public async Task Bootstrapping_cluster_is_described_without_an_ID()
+    {
+        var cluster = new FakeCluster { IsBootstrapped = false };
+        await using var member = await FakeMember.StartAsync(cluster);
+        await using var client = ClientHarness.CreateClient(ClientHarness.CreateOptions(members: member));
+        Assert.Null((await client.DescribeClusterAsync(TestContext.Current.CancellationToken)).Id);
+        cluster.IsBootstrapped = true;
+        Assert.Equal(1, await client.GetSequence("orders").NextAsync());
+        Assert.Equal(cluster.Id, (await client.DescribeClusterAsync(TestContext.Current.CancellationToken)).Id);
+    }
+
+    [Fact]
+    public async Task Unresponsive_endpoint_does_not_block_the_first_ID()
+    {
+        await using var member = await FakeMember.StartAsync(new FakeCluster());
+        await using var unresponsive = await FakeMember.StartAsync(new FakeCluster());
+        unresponsive.BeforeCall = _ => new TaskCompletionSource().Task;
+        var settings = ClientSettings.FromOptions(
+            ClientHarness.CreateOptions(members: [member, unresponsive]),
+            TimeProvider.System,
+            new FirstMemberRandom()
+        );
+        await using var client = new OrdoClient(settings);
+        Assert.Equal(1, await client.GetSequence("orders").NextAsync().AsTask().WaitAsync(TimeSpan.FromSeconds(30))); // The time for a connection is a minute.
+    }
+
+    private static OrdoClientOptions CreateOptionsWithClusterId(Guid clusterId, params ReadOnlySpan<FakeMember> members)
+    {
+        var options = ClientHarness.CreateOptions(timeout: null, members);
+        options.ClusterId = clusterId;
+        return options;
+    }
+
+    /// <summary>Chance that stays with the first member of those that are free.</summary>
+    private sealed class FirstMemberRandom : Random
+    {
+        public override int Next(int maxValue) => 1;
+    }
+}

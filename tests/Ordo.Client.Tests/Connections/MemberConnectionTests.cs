@@ -1,0 +1,184 @@
+using Grpc.Core;
+using Ordo.Client.Connections;
+using Ordo.Client.Tests.Members;
+using Ordo.Protocol.V1;
+
+namespace Ordo.Client.Tests.Connections;
+
+/// <summary>When a connection is left, and when not.</summary>
+public sealed class MemberConnectionTests
+{
+    [Fact]
+    public async Task Call_on_a_disposed_channel_fails_as_unavailable_and_unsent()
+    {
+        var channel = CreateChannel();
+        channel.Dispose();
+        var call = await Assert.ThrowsAsync<MemberCallException>(() =>
+            channel.CallAsync(
+                UnaryCallInvoker.DescribeRpc,
+                new DescribeRequest(),
+                TimeSpan.FromSeconds(1),
+                CancellationToken.None
+            )
+        );
+        Assert.Equal((StatusCode.Unavailable, false), (call.StatusCode, call.WasSent));
+        var stream = Assert.Throws<MemberCallException>(() => channel.OpenStream(CancellationToken.None));
+        Assert.Equal((StatusCode.Unavailable, false), (stream.StatusCode, stream.WasSent));
+    }
+
+    [Fact]
+    public async Task Call_without_a_connection_is_reported_as_unsent()
+    {
+        using var channel = CreateChannel();
+        var call = await Assert.ThrowsAsync<MemberCallException>(() =>
+            channel.CallAsync(
+                UnaryCallInvoker.DescribeRpc,
+                new DescribeRequest(),
+                TimeSpan.FromSeconds(30),
+                CancellationToken.None
+            )
+        );
+        Assert.Equal((StatusCode.Unavailable, false), (call.StatusCode, call.WasSent));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Call_that_reached_the_member_is_reported_as_sent(bool isCanceled)
+    {
+        await using var member = await FakeMember.StartAsync(new FakeCluster());
+        using var channel = new MemberChannel(
+            new Uri($"http://{member.Address}"),
+            ClientSettings.FromOptions(
+                new OrdoClientOptions(),
+                TimeProvider.System,
+                new ThreadSafeRandom(TestSeed.Get())
+            )
+        );
+        using var cancellationSource = new CancellationTokenSource();
+        member.BeforeCall = _ => new TaskCompletionSource().Task;
+        member.OnCallReceived = _ =>
+        {
+            if (isCanceled)
+            {
+                cancellationSource.Cancel();
+            }
+            else
+            {
+                member.AbortConnections();
+            }
+        };
+        var call = channel.CallAsync(
+            UnaryCallInvoker.DescribeRpc,
+            new DescribeRequest(),
+            TimeSpan.FromMinutes(1),
+            cancellationSource.Token
+        );
+        var failure = isCanceled
+            ? (await Assert.ThrowsAsync<OperationCanceledException>(() => call)).InnerException
+            : await Assert.ThrowsAsync<MemberCallException>(() => call);
+        Assert.True(Assert.IsType<MemberCallException>(failure).WasSent);
+    }
+
+    [Fact]
+    public void Sustained_unavailability_triggers_failover()
+    {
+        using var channel = CreateChannel();
+        var connection = new MemberConnection(UnreachableAddress, channel);
+        Assert.False(connection.RecordUnavailable(AtMilliseconds(0)));
+        Assert.False(connection.RecordUnavailable(AtMilliseconds(10)));
+        Assert.False(connection.RecordUnavailable(AtMilliseconds(20)));
+        Assert.True(connection.RecordUnavailable(AtMilliseconds(100)));
+        Assert.True(connection.RecordSuccess());
+        Assert.False(connection.RecordSuccess());
+        Assert.False(connection.RecordUnavailable(AtMilliseconds(110)));
+        Assert.False(connection.RecordUnavailable(AtMilliseconds(300)));
+        Assert.True(connection.RecordUnavailable(AtMilliseconds(310)));
+    }
+
+    [Fact]
+    public async Task Session_quota_error_is_reported_and_keeps_the_connection()
+    {
+        await using var harness = await ClientHarness.StartAsync();
+        var member = harness.Members[0];
+        member.CallErrorSelector = method =>
+            method == "OpenSession"
+                ? FakeCluster.CreateRpcException(StatusCode.ResourceExhausted, "sessions-full")
+                : null;
+        var orders = harness.Client.GetSequence("orders");
+        for (var i = 0; i < 3; i++)
+        {
+            var rejected = await Assert.ThrowsAsync<OrdoRejectedException>(async () => await orders.NextAsync());
+            Assert.Equal(OrdoErrorCode.QuotaExceeded, rejected.ErrorCode);
+        }
+
+        member.CallErrorSelector = _ => null;
+        Assert.Equal(1, await orders.NextAsync());
+        Assert.Equal(1, member.TotalConnectionCount);
+    }
+
+    [Fact]
+    public async Task Call_timeout_does_not_close_the_shared_connection()
+    {
+        await using var harness = await ClientHarness.StartAsync(timeout: TimeSpan.FromMinutes(2));
+        var member = harness.Members[0];
+        var orders = harness.Client.GetSequence("orders");
+        Assert.Equal(1, await orders.NextAsync());
+        member.BeforeCall = method => method == "Get" ? new TaskCompletionSource().Task : Task.CompletedTask;
+        var read = orders.GetAsync();
+        await Assert.ThrowsAsync<OrdoUnavailableException>(() => read);
+        Assert.Equal(2, await orders.NextAsync());
+        Assert.Equal(1, member.TotalConnectionCount);
+    }
+
+    [Fact]
+    public async Task Stalled_call_fails_over_to_a_new_connection()
+    {
+        await using var harness = await ClientHarness.StartAsync(members: 2, options =>
+            options.StallTimeout = ClientHarness.ShortStallTimeout
+        );
+        var orders = harness.Client.GetSequence("orders");
+        Assert.Equal(1, await orders.NextAsync());
+        var first = harness.Client.Connections.Current;
+        var getCalls = 0;
+        foreach (var member in harness.Members)
+        {
+            member.BeforeCall = method =>
+                method == "Get" && Interlocked.Increment(ref getCalls) == 1
+                    ? new TaskCompletionSource().Task
+                    : Task.CompletedTask;
+        }
+
+        Assert.Equal(1, (await orders.GetAsync())!.LastId);
+        Assert.NotSame(first, harness.Client.Connections.Current);
+    }
+
+    [Fact]
+    public async Task Backs_off_from_members_that_only_respond_to_Describe()
+    {
+        await using var harness = await ClientHarness.StartAsync(members: 2, timeout: ClientHarness.ShortTimeout);
+        foreach (var member in harness.Members)
+        {
+            member.CallErrorSelector = method =>
+                method == "Describe" ? null : new RpcException(new Status(StatusCode.Internal, "Broken by the test."));
+        }
+
+        var call = harness.Client.GetSequence("orders").NextAsync().AsTask();
+        await Assert.ThrowsAnyAsync<OrdoException>(() => call);
+        Assert.InRange(harness.Members.Sum(member => member.TotalConnectionCount), 0, 100); // Each waits half of 2 s at least in the end.
+    }
+
+    private static readonly Uri UnreachableAddress = new("http://127.0.0.1:1");
+
+    private static MemberChannel CreateChannel() =>
+        new(
+            UnreachableAddress,
+            ClientSettings.FromOptions(
+                new OrdoClientOptions(),
+                TimeProvider.System,
+                new ThreadSafeRandom(TestSeed.Get())
+            )
+        );
+
+    private static TimeSpan AtMilliseconds(int milliseconds) => TimeSpan.FromMilliseconds(milliseconds);
+}

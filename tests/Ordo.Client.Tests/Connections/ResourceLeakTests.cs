@@ -1,0 +1,160 @@
+using Ordo.Client.Tests.Members;
+
+namespace Ordo.Client.Tests.Connections;
+
+/// <summary>Whatever goes wrong, nothing is left behind.</summary>
+public sealed class ResourceLeakTests
+{
+    [Fact]
+    public async Task Repeated_failures_leak_no_streams_sessions_or_memory()
+    {
+        await using var harness = await ClientHarness.StartAsync(members: 2);
+        var orders = harness.Client.GetSequence("orders");
+        await RunFailingCallsAsync(harness, orders, rounds: 20);
+        var growthBytes = long.MaxValue;
+        for (var attempt = 0; attempt < 5 && growthBytes >= 1_000_000; attempt++)
+        {
+            var before = MeasureMemory(); // Other tests of the process use memory, too, but not always more and more.
+            await RunFailingCallsAsync(harness, orders, rounds: 50);
+            growthBytes = MeasureMemory() - before;
+        }
+
+        await Wait.UntilAsync(() => harness.Members.Sum(member => member.OpenStreamCount) == 1);
+        Assert.Equal(1, harness.Cluster.OpenSessionCount);
+        Assert.True(growthBytes < 1_000_000, $"{growthBytes} bytes more than before."); // 1000 calls of which each leaves a kilobyte behind are more.
+    }
+
+    [Fact]
+    public async Task Disposed_clients_leak_no_sessions_or_connections()
+    {
+        await using var harness = await ClientHarness.StartAsync();
+        for (var i = 0; i < 20; i++)
+        {
+            await using var client = ClientHarness.CreateClient(
+                ClientHarness.CreateOptions(members: harness.Members[0])
+            );
+            await client.GetSequence("orders").NextAsync();
+        }
+
+        Assert.Equal(0, harness.Cluster.OpenSessionCount);
+        await Wait.UntilAsync(() =>
+            harness.Members[0].OpenStreamCount == 0 && harness.Members[0].OpenConnectionCount == 0
+        );
+    }
+
+    [Fact]
+    public async Task Canceled_reads_and_writes_leak_no_calls_or_connections()
+    {
+        await using var harness = await ClientHarness.StartAsync();
+        var member = harness.Members[0];
+        var orders = harness.Client.GetSequence("orders");
+        await orders.CreateAsync();
+        member.BeforeCall = method => method is "Get" or "List" ? new TaskCompletionSource().Task : Task.CompletedTask;
+        for (var round = 0; round < 50; round++)
+        {
+            using var cancellationSource = new CancellationTokenSource();
+            Task[] calls =
+            [
+                orders.GetAsync(cancellationToken: cancellationSource.Token),
+                orders.RemoveAsync(cancellationSource.Token),
+                ListAsync(harness.Client, cancellationSource.Token),
+                orders.CreateAsync(cancellationToken: cancellationSource.Token),
+            ];
+            await cancellationSource.CancelAsync();
+            foreach (var call in calls)
+            {
+                await call.ConfigureAwait(
+                    ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext
+                );
+            }
+
+            Assert.All([calls[0], calls[2]], call => Assert.True(call.IsCanceled));
+        }
+
+        await Wait.UntilAsync(() =>
+            IsIdle(harness.Client)
+            && (member.OpenStreamCount, member.ActiveCallCount, member.OpenConnectionCount) == (0, 0, 1)
+        );
+        Assert.Equal(1, member.TotalConnectionCount);
+    }
+
+    [Fact]
+    public async Task Calls_to_a_stopped_cluster_leave_no_pending_requests()
+    {
+        await using var harness = await ClientHarness.StartAsync(members: 2, timeout: ClientHarness.ShortTimeout);
+        Array.ForEach([.. harness.Members], member => member.StopAsync().GetAwaiter().GetResult());
+        var orders = harness.Client.GetSequence("orders");
+        Task[] calls =
+        [
+            orders.NextAsync().AsTask(),
+            orders.GetAsync(),
+            orders.CreateAsync(),
+            harness.Client.DescribeClusterAsync(TestContext.Current.CancellationToken),
+        ];
+        foreach (var call in calls)
+        {
+            await Assert.ThrowsAsync<OrdoUnavailableException>(() => call);
+        }
+
+        await Wait.UntilAsync(() => IsIdle(harness.Client));
+    }
+
+    [Fact]
+    public async Task Cluster_ID_mismatch_leaks_no_requests_or_connections()
+    {
+        await using var member = await FakeMember.StartAsync(new FakeCluster());
+        var options = ClientHarness.CreateOptions(members: member);
+        options.ClusterId = Guid.NewGuid();
+        await using var client = ClientHarness.CreateClient(options);
+        var orders = client.GetSequence("orders");
+        for (var i = 0; i < 20; i++)
+        {
+            await Assert.ThrowsAsync<OrdoRejectedException>(async () => await orders.NextAsync());
+            await Assert.ThrowsAsync<OrdoRejectedException>(() => orders.GetAsync());
+        }
+
+        await Wait.UntilAsync(() => IsIdle(client) && member.OpenConnectionCount == 0);
+        Assert.Equal(1, member.TotalConnectionCount);
+    }
+
+    private static bool IsIdle(OrdoClient client) =>
+        (client.Streams.RunningCount, client.Streams.PendingCount) == (0, 0);
+
+    private static async Task ListAsync(OrdoClient client, CancellationToken cancellation)
+    {
+        await foreach (var sequence in client.ListSequencesAsync(cancellationToken: cancellation))
+        {
+            Assert.NotNull(sequence);
+        }
+    }
+
+    private static async Task RunFailingCallsAsync(ClientHarness harness, ISequence orders, int rounds)
+    {
+        for (var round = 0; round < rounds; round++)
+        {
+            var failures = 0;
+            foreach (var member in harness.Members)
+            {
+                member.BehaviorSelector = item =>
+                    item.Number % 5 == 0 && Interlocked.Increment(ref failures) <= 2
+                        ? ItemBehavior.ApplyAndDisconnect
+                        : ItemBehavior.Apply;
+            }
+
+            using var cancellationSource = new CancellationTokenSource();
+            var calls = Enumerable
+                .Range(0, 20)
+                .Select(i => orders.NextAsync(i % 3 == 0 ? cancellationSource.Token : CancellationToken.None).AsTask())
+                .ToList();
+            await cancellationSource.CancelAsync();
+            await Task.WhenAll(calls).ContinueWith(static task => _ = task.Exception, TaskScheduler.Default);
+        }
+    }
+
+    private static long MeasureMemory()
+    {
+        GC.Collect();
+        GC.WaitForPendingFinalizers();
+        return GC.GetTotalMemory(forceFullCollection: true);
+    }
+}

@@ -1,0 +1,66 @@
+using Ordo.Client.Tests.Members;
+
+namespace Ordo.Client.Tests.Connections;
+
+/// <summary>
+/// Members that cannot be spoken to in TLS are no fault that passes: a caller hears of it at once, and the next one
+/// tries again.
+/// </summary>
+public sealed class UntrustedMemberTests
+{
+    [Fact]
+    public async Task Calls_fail_immediately_when_no_member_is_trusted()
+    {
+        await using var first = await FakeMember.StartAsync(new FakeCluster());
+        await using var second = await FakeMember.StartAsync(new FakeCluster());
+        await using var client = ClientHarness.CreateClient(CreateTlsOptions(first, second));
+        Assert.StartsWith(
+            "No member is trusted: ",
+            (
+                await Assert.ThrowsAsync<OrdoUnavailableException>(async () =>
+                    await client.GetSequence("orders").NextAsync()
+                )
+            ).Message,
+            StringComparison.Ordinal
+        );
+        Assert.StartsWith(
+            "No member is trusted: ",
+            (await Assert.ThrowsAsync<OrdoUnavailableException>(() => client.GetSequence("orders").GetAsync())).Message,
+            StringComparison.Ordinal
+        );
+        Assert.StartsWith(
+            "No member is trusted: ",
+            (
+                await Assert.ThrowsAsync<OrdoUnavailableException>(() => client.GetSequence("orders").RemoveAsync())
+            ).Message,
+            StringComparison.Ordinal
+        );
+    }
+
+    [Fact]
+    public async Task Calls_succeed_when_one_member_is_trusted()
+    {
+        await using var first = await FakeMember.StartAsync(new FakeCluster());
+        await using var second = await FakeMember.StartAsync(new FakeCluster());
+        var options = CreateTlsOptions(first);
+        options.Endpoints.Add(second.Address);
+        await using var client = ClientHarness.CreateClient(options);
+        for (var call = 1; call <= 10; call++)
+        {
+            Assert.Equal(call, await client.GetSequence("orders").NextAsync());
+            second.AbortConnections();
+        }
+    }
+
+    /// <summary>The members speak cleartext, which is no TLS that anybody trusts.</summary>
+    private static OrdoClientOptions CreateTlsOptions(params ReadOnlySpan<FakeMember> members)
+    {
+        var options = ClientHarness.CreateOptions();
+        foreach (var member in members)
+        {
+            options.Endpoints.Add($"https://127.0.0.1:{member.Port}");
+        }
+
+        return options;
+    }
+}

@@ -1,0 +1,40 @@
+using System.Reflection;
+
+namespace Ordo.Client.Tests.Replicas;
+
+public sealed class CheckpointSchedulerTests
+{
+    [Theory]
+    [InlineData(OrdoErrorCode.QuotaExceeded, true)]
+    [InlineData(OrdoErrorCode.AccessDenied, true)]
+    [InlineData(OrdoErrorCode.CheckpointOutdated, false)]
+    public async Task Permanent_rejection_is_reported_until_a_checkpoint_is_saved(OrdoErrorCode reason, bool isFailure)
+    {
+        var cancellation = TestContext.Current.CancellationToken;
+        var topic = DispatchProxy.Create<ITopic, FakeTopic>();
+        var scheduler = new CheckpointScheduler(topic, new ReplicaOptions(), isUnderTest: false);
+        var message = new TopicMessage(Offset: 1, Data: default, ContentType: "", Timestamp: default, TopicId: 1);
+
+        ((FakeTopic)topic).SaveResult = Task.FromException(new OrdoRejectedException(reason, "Rejected."));
+        await scheduler.SaveAsync(message, () => [], cancellation);
+        Assert.Equal(isFailure, scheduler.LastFailure is not null);
+
+        ((FakeTopic)topic).SaveResult = Task.CompletedTask;
+        await scheduler.SaveAsync(message, () => [], cancellation);
+        Assert.Null(scheduler.LastFailure);
+    }
+
+    /// <summary>A topic whose checkpoints end with a given outcome.</summary>
+    public class FakeTopic : DispatchProxy
+    {
+        public Task SaveResult { get; set; } = Task.CompletedTask;
+
+        protected override object? Invoke(MethodInfo? targetMethod, object?[]? args) =>
+            targetMethod?.Name switch
+            {
+                nameof(ITopic.GetAsync) => Task.FromResult<TopicInfo?>(null),
+                nameof(ITopic.SaveCheckpointAsync) => SaveResult,
+                _ => "name",
+            };
+    }
+}

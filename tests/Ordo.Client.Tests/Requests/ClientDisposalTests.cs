@@ -1,0 +1,155 @@
+using Microsoft.Extensions.DependencyInjection;
+using Ordo.Client.Tests.Members;
+
+namespace Ordo.Client.Tests.Requests;
+
+/// <summary>
+/// A client that is closed, or is being closed: every call ends, at once and as documented, and nothing is left.
+/// </summary>
+public sealed class ClientDisposalTests
+{
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(30);
+
+    [Fact]
+    public async Task Calls_after_disposal_return_faulted_tasks()
+    {
+        await using var harness = await ClientHarness.StartAsync();
+        var orders = harness.Client.GetSequence("orders");
+        await orders.NextAsync();
+        await harness.Client.DisposeAsync();
+        var singleCall = orders.NextAsync();
+        var rangeCall = orders.NextAsync(3);
+        await Assert.ThrowsAsync<ObjectDisposedException>(async () => await singleCall);
+        await Assert.ThrowsAsync<ObjectDisposedException>(async () => await rangeCall);
+        Task[] calls =
+        [
+            orders.GetAsync(),
+            orders.GetByIdempotencyKeyAsync("k"),
+            orders.CreateAsync(),
+            orders.RemoveAsync(),
+            harness.Client.DescribeClusterAsync(TestContext.Current.CancellationToken),
+        ];
+        foreach (var call in calls)
+        {
+            await Assert.ThrowsAsync<ObjectDisposedException>(() => call.WaitAsync(WaitTimeout));
+        }
+    }
+
+    [Fact]
+    public async Task Already_canceled_token_returns_a_canceled_task()
+    {
+        await using var client = ClientHarness.CreateClient(ClientHarness.CreateOptions());
+        var token = new CancellationToken(canceled: true);
+        var call = client.GetSequence("orders").NextAsync(token);
+        var canceled = await Assert.ThrowsAnyAsync<OperationCanceledException>(async () => await call);
+        Assert.Equal(token, canceled.CancellationToken);
+    }
+
+    [Fact]
+    public async Task Disposal_fails_in_flight_reads_and_writes()
+    {
+        await using var harness = await ClientHarness.StartAsync();
+        var member = harness.Members[0];
+        var received = new CountdownEvent(2);
+        var bothReceived = new TaskCompletionSource();
+        var gate = new TaskCompletionSource();
+        member.BeforeCall = method => method is "Get" or "Create" ? gate.Task : Task.CompletedTask;
+        member.OnCallReceived = method =>
+        {
+            if (method is "Get" or "Create" && received.Signal())
+            {
+                bothReceived.SetResult();
+            }
+        };
+        var orders = harness.Client.GetSequence("orders");
+        var read = orders.GetAsync();
+        var write = orders.CreateAsync();
+        var queuedWrite = orders.RemoveAsync(); // It waits for the write before.
+        await bothReceived.Task;
+        await harness.Client.DisposeAsync().AsTask().WaitAsync(WaitTimeout);
+        await Assert.ThrowsAsync<OrdoUnavailableException>(() => read.WaitAsync(WaitTimeout));
+        await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() => write.WaitAsync(WaitTimeout));
+        await Assert.ThrowsAsync<OrdoUnavailableException>(() => queuedWrite.WaitAsync(WaitTimeout));
+        gate.SetResult();
+        await Wait.UntilAsync(() => member.OpenConnectionCount == 0);
+    }
+
+    [Fact]
+    public async Task Synchronous_disposal_while_connecting_leaks_no_connection()
+    {
+        var random = new Random(TestSeed.Get());
+        await using var member = await FakeMember.StartAsync(new FakeCluster());
+        for (var round = 0; round < 50; round++)
+        {
+            var received = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            member.OnCallReceived = _ => received.TrySetResult();
+            var client = ClientHarness.CreateClient(ClientHarness.CreateOptions(members: member));
+            var call = client.GetSequence("orders").NextAsync().AsTask();
+            await received.Task;
+            for (var spin = random.Next(1000); spin > 0; spin--)
+            {
+                Thread.Yield();
+            }
+
+            client.Dispose();
+            await ((Task)call)
+                .WaitAsync(WaitTimeout)
+                .ConfigureAwait(
+                    ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext
+                );
+            Assert.True(call.IsCompleted);
+        }
+
+        await Wait.UntilAsync(() => member.OpenConnectionCount == 0);
+    }
+
+    [Fact]
+    public async Task Disposal_aborts_a_pending_connection()
+    {
+        await using var member = await FakeMember.StartAsync(new FakeCluster());
+        var received = new TaskCompletionSource();
+        member.OnCallReceived = _ => received.TrySetResult();
+        var gate = new TaskCompletionSource();
+        member.BeforeCall = _ => gate.Task;
+        var options = ClientHarness.CreateOptions(members: member);
+        var client = new OrdoClient(
+            ClientSettings.FromOptions(options, TimeProvider.System, new ThreadSafeRandom(TestSeed.Get()))
+        );
+        var call = client.GetSequence("orders").NextAsync().AsTask();
+        var read = client.GetSequence("orders").GetAsync();
+        await received.Task;
+        await client.DisposeAsync().AsTask().WaitAsync(WaitTimeout); // The time for a connection is a minute.
+        await Assert.ThrowsAsync<OrdoUnavailableException>(() => call);
+        await Assert.ThrowsAsync<OrdoUnavailableException>(() => read);
+        gate.SetResult();
+        await Wait.UntilAsync(() => member.OpenConnectionCount == 0);
+    }
+
+    [Fact]
+    public async Task Synchronous_container_disposal_disposes_the_client()
+    {
+        await using var harness = await ClientHarness.StartAsync();
+        var member = harness.Members[0];
+        IOrdoClient client;
+        var received = new TaskCompletionSource();
+        Task<long> call;
+        using (
+            var provider = new ServiceCollection()
+                .AddOrdoClient(options => options.Endpoints.Add(member.Address))
+                .BuildServiceProvider()
+        )
+        {
+            client = provider.GetRequiredService<IOrdoClient>();
+            Assert.Equal(1, await client.GetSequence("orders").NextAsync());
+            member.BehaviorSelector = _ => ItemBehavior.Drop;
+            member.OnItemReceived = _ => received.TrySetResult();
+            call = client.GetSequence("orders").NextAsync().AsTask();
+            await received.Task;
+        }
+
+        await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() => call);
+        await Assert.ThrowsAsync<ObjectDisposedException>(async () => await client.GetSequence("orders").NextAsync());
+        await Wait.UntilAsync(() => member.OpenConnectionCount == 0);
+        await client.DisposeAsync();
+    }
+}

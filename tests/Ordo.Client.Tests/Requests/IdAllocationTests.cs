@@ -1,0 +1,129 @@
+using Grpc.Core;
+using Ordo.Client.Tests.Members;
+
+namespace Ordo.Client.Tests.Requests;
+
+/// <summary>Ids when all is well.</summary>
+public sealed class IdAllocationTests
+{
+    [Fact]
+    public async Task Issues_consecutive_IDs()
+    {
+        await using var harness = await ClientHarness.StartAsync();
+        var orders = harness.Client.GetSequence("orders");
+        Assert.Equal("orders", orders.Name);
+        Assert.Equal(1, await orders.NextAsync());
+        Assert.Equal(2, await orders.NextAsync(TestContext.Current.CancellationToken));
+        Assert.Equal(new IdRange(3, 7), await orders.NextAsync(5));
+        Assert.Equal(8, await orders.NextAsync(idempotencyKey: "k"));
+    }
+
+    [Fact]
+    public async Task Concurrent_calls_are_batched_and_get_unique_IDs()
+    {
+        await using var harness = await ClientHarness.StartAsync(members: 3);
+        var orders = harness.Client.GetSequence("orders");
+
+        // All of them wait for the first connection.
+        var ids = await Task.WhenAll(Enumerable.Range(0, 500).Select(_ => orders.NextAsync().AsTask()).ToList());
+        Assert.Equal(Enumerable.Range(1, 500).Select(id => (long)id), ids.Order());
+        Assert.Equal(1, harness.Members.Sum(member => member.TotalConnectionCount));
+        Assert.True(harness.Members.Sum(member => member.FrameItemCounts.Count) < 500);
+    }
+
+    [Fact]
+    public async Task Opens_more_sessions_when_the_request_window_is_full()
+    {
+        await using var harness = await ClientHarness.StartAsync();
+        var member = harness.Members[0];
+        var receivedCount = 0;
+        var allReceived = new TaskCompletionSource();
+        var orders = harness.Client.GetSequence("orders");
+        member.OnItemReceived = item =>
+        {
+            if (Interlocked.Increment(ref receivedCount) == 3000)
+            {
+                allReceived.SetResult();
+            }
+        };
+        member.BehaviorSelector = _ => ItemBehavior.ApplyWithoutReply;
+        var calls = Enumerable.Range(0, 3000).Select(_ => orders.NextAsync().AsTask()).ToList();
+        await allReceived.Task; // Nothing makes the client send anything twice.
+        Assert.Equal(3, harness.Cluster.OpenSessionCount);
+        member.BehaviorSelector = _ => ItemBehavior.Apply;
+        member.AbortConnections();
+        Assert.Equal(Enumerable.Range(1, 3000).Select(id => (long)id), (await Task.WhenAll(calls)).Order());
+        Assert.Equal(3000, harness.Cluster.GetIssuedCount("orders"));
+    }
+
+    [Fact]
+    public async Task Disposal_closes_sessions_and_fails_pending_calls()
+    {
+        await using var harness = await ClientHarness.StartAsync();
+        var orders = harness.Client.GetSequence("orders");
+        await orders.NextAsync();
+        await orders.CreateAsync(start: 5);
+        Assert.Equal(2, harness.Cluster.OpenSessionCount);
+        var received = new TaskCompletionSource();
+        harness.Members[0].BehaviorSelector = _ => ItemBehavior.Drop;
+        harness.Members[0].OnItemReceived = _ => received.TrySetResult();
+        var call = orders.NextAsync().AsTask();
+        await received.Task;
+        await harness.Client.DisposeAsync();
+        await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() => call);
+        await Assert.ThrowsAsync<ObjectDisposedException>(async () => await orders.NextAsync());
+        Assert.Equal(0, harness.Cluster.OpenSessionCount);
+        await Wait.UntilAsync(() => harness.Members[0] is { OpenStreamCount: 0, OpenConnectionCount: 0 });
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("a b")]
+    [InlineData("ä")]
+    public async Task Rejects_an_invalid_name_or_idempotency_key_before_sending(string text)
+    {
+        await using var client = new OrdoClient(new OrdoClientOptions { Endpoints = ["127.0.0.1:1"] });
+        Assert.Throws<ArgumentException>(() => client.GetSequence(text));
+        await Assert.ThrowsAsync<ArgumentException>(async () =>
+            await client.GetSequence("orders").NextAsync(idempotencyKey: text)
+        );
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(-1)]
+    [InlineData(100_001)]
+    public async Task Rejects_an_invalid_count_before_sending(int count)
+    {
+        await using var client = new OrdoClient(new OrdoClientOptions { Endpoints = ["127.0.0.1:1"] });
+        await Assert.ThrowsAsync<ArgumentOutOfRangeException>(async () =>
+            await client.GetSequence("orders").NextAsync(count)
+        );
+    }
+
+    [Fact]
+    public async Task Rejects_a_missing_sequence_when_it_must_exist()
+    {
+        await using var harness = await ClientHarness.StartAsync();
+        var rejected = await Assert.ThrowsAsync<OrdoRejectedException>(async () =>
+            await harness.Client.GetSequence("none", mustExist: true).NextAsync()
+        );
+        Assert.Equal(OrdoErrorCode.SequenceNotFound, rejected.ErrorCode);
+        Assert.IsAssignableFrom<OrdoUnavailableException>(rejected);
+    }
+
+    [Fact]
+    public async Task Removed_sequence_is_rejected_with_SequenceRemoved()
+    {
+        await using var harness = await ClientHarness.StartAsync();
+        harness.Members[0].ReplyOverride = item =>
+            FakeCluster.CreateErrorReply(item, StatusCode.FailedPrecondition, "removed");
+        var rejected = await Assert.ThrowsAsync<OrdoRejectedException>(async () =>
+            await harness.Client.GetSequence("gone").NextAsync()
+        );
+        Assert.Equal(
+            (OrdoErrorCode.SequenceRemoved, "Said by the test: removed."),
+            (rejected.ErrorCode, rejected.Message)
+        );
+    }
+}

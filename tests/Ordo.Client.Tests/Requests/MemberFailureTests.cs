@@ -1,0 +1,245 @@
+using Grpc.Core;
+using Ordo.Client.Tests.Members;
+using Ordo.Protocol.V1;
+
+namespace Ordo.Client.Tests.Requests;
+
+/// <summary>Members that fail: each id is given once, and the two kinds of failure are told apart.</summary>
+public sealed class MemberFailureTests
+{
+    [Theory]
+    [InlineData(ItemBehavior.ApplyAndDisconnect)]
+    [InlineData(ItemBehavior.ApplyAndReplyOutcomeUnknown)]
+    [InlineData(ItemBehavior.ApplyWithoutReply)]
+    [InlineData(ItemBehavior.ReplyUnavailable)]
+    [InlineData(ItemBehavior.Drop)]
+    internal async Task Unresolved_requests_are_retried_and_applied_once(ItemBehavior behavior)
+    {
+        await using var harness = await ClientHarness.StartAsync(members: 2, options =>
+            options.StallTimeout = ClientHarness.ShortStallTimeout
+        );
+        var failures = 0;
+        foreach (var member in harness.Members)
+        {
+            member.BehaviorSelector = item =>
+                item.Number % 7 == 3 && Interlocked.Increment(ref failures) <= 10 ? behavior : ItemBehavior.Apply;
+        }
+
+        var orders = harness.Client.GetSequence("orders");
+        var calls = Enumerable.Range(0, 300).Select(_ => orders.NextAsync().AsTask()).ToList();
+        Assert.Equal(Enumerable.Range(1, 300).Select(id => (long)id), (await Task.WhenAll(calls)).Order());
+        Assert.Equal(300, harness.Cluster.GetIssuedCount("orders"));
+    }
+
+    [Fact]
+    public async Task Fails_over_to_a_discovered_member()
+    {
+        await using var harness = await ClientHarness.StartAsync(members: 3, options => options.Endpoints.RemoveAt(2));
+        var orders = harness.Client.GetSequence("orders");
+        Assert.Equal(1, await orders.NextAsync());
+        await harness.Members[0].StopAsync();
+        await harness.Members[1].StopAsync();
+        Assert.Equal(2, await orders.NextAsync().AsTask());
+        Assert.Equal(1, harness.Members[2].TotalConnectionCount);
+    }
+
+    [Fact]
+    public async Task Calls_fail_as_unavailable_when_no_member_is_reachable()
+    {
+        await using var harness = await ClientHarness.StartAsync(timeout: ClientHarness.ShortTimeout);
+        await harness.Members[0].StopAsync();
+        var call = harness.Client.GetSequence("orders").NextAsync().AsTask();
+        var failure = await Assert.ThrowsAsync<OrdoUnavailableException>(() => call);
+        Assert.Contains(harness.Members[0].Address, failure.Message, StringComparison.Ordinal);
+        var read = harness.Client.DescribeClusterAsync(TestContext.Current.CancellationToken);
+        await Assert.ThrowsAsync<OrdoUnavailableException>(() => read);
+    }
+
+    [Fact]
+    public async Task Sent_request_that_times_out_has_an_unknown_outcome()
+    {
+        await using var harness = await ClientHarness.StartAsync();
+        harness.Members[0].BehaviorSelector = _ => ItemBehavior.ApplyWithoutReply;
+        var call = harness.Client.GetSequence("orders").NextAsync().AsTask();
+        await Wait.UntilAsync(() => harness.Cluster.GetIssuedCount("orders") == 1);
+        harness.Clock.Advance(ClientHarness.LongTimeout);
+        await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() => call);
+        Assert.Equal(1, harness.Cluster.GetIssuedCount("orders"));
+    }
+
+    [Fact]
+    public async Task Request_fails_as_unavailable_if_every_attempt_was_unavailable()
+    {
+        var (random, clock, rejections) = (new ThreadSafeRandom(1), new AcceleratedClock(), 0);
+        await using var member = await FakeMember.StartAsync(new FakeCluster());
+        await using var client = ClientHarness.CreateClient(
+            ClientHarness.CreateOptions(members: member),
+            random,
+            clock
+        );
+        member.BehaviorSelector = _ => ItemBehavior.ReplyUnavailable;
+
+        // The client draws its backoff after a rejection, so no attempt is in flight when the deadline passes.
+        random.OnNextDouble = () =>
+            clock.Advance(Interlocked.Increment(ref rejections) == 2 ? ClientHarness.LongTimeout : TimeSpan.Zero);
+        await Assert.ThrowsAsync<OrdoUnavailableException>(async () => await client.GetSequence("orders").NextAsync());
+        Assert.Equal(0, member.Cluster.GetIssuedCount("orders"));
+    }
+
+    /// <summary>Such a member does not see the messages of an item: to it, it is a request for ids.</summary>
+    [Fact]
+    public async Task Publish_is_retried_and_issues_no_IDs_on_a_member_without_topics()
+    {
+        await using var harness = await ClientHarness.StartAsync(members: 2);
+        var rejections = 0;
+        foreach (var member in harness.Members)
+        {
+            member.BehaviorSelector = item => IsPublishItem(item) ? ItemBehavior.ReplyUnavailable : ItemBehavior.Apply;
+            member.ReplyOverride = item =>
+                IsPublishItem(item) && Interlocked.Increment(ref rejections) <= 3
+                    ? FakeCluster.CreateErrorReply(item, StatusCode.InvalidArgument, "invalid")
+                : IsPublishItem(item)
+                    ? new NextItemReply
+                    {
+                        Number = item.Number,
+                        First = 7,
+                        Last = 7,
+                        Step = 1,
+                    }
+                : null;
+        }
+
+        Assert.Equal(
+            7,
+            await harness
+                .Client.GetTopic("news")
+                .PublishAsync("hello", cancellationToken: TestContext.Current.CancellationToken)
+        );
+        Assert.Equal(0, harness.Cluster.GetIssuedCount("news"));
+
+        static bool IsPublishItem(NextItem item) => item.Count > 100_000;
+    }
+
+    [Fact]
+    public async Task Expired_session_is_replaced()
+    {
+        await using var harness = await ClientHarness.StartAsync();
+        var orders = harness.Client.GetSequence("orders");
+        Assert.Equal(1, await orders.NextAsync());
+        harness.Cluster.EndAllSessions();
+        var calls = Enumerable.Range(0, 50).Select(_ => orders.NextAsync().AsTask()).ToList();
+        Assert.Equal(Enumerable.Range(2, 50).Select(id => (long)id), (await Task.WhenAll(calls)).Order());
+    }
+
+    [Fact]
+    public async Task In_flight_request_has_unknown_outcome_when_its_session_expires()
+    {
+        await using var harness = await ClientHarness.StartAsync(members: 2);
+        var orders = harness.Client.GetSequence("orders");
+        Assert.Equal(1, await orders.NextAsync());
+        foreach (var member in harness.Members)
+        {
+            member.BehaviorSelector = _ => ItemBehavior.ApplyAndDisconnect;
+            member.OnItemReceived = _ =>
+            {
+                harness.Cluster.EndAllSessions();
+                foreach (var clusterMember in harness.Members)
+                {
+                    clusterMember.BehaviorSelector = _ => ItemBehavior.Apply;
+                }
+            };
+        }
+
+        var call = orders.NextAsync().AsTask();
+        await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() => call);
+        Assert.Equal(3, await orders.NextAsync().AsTask());
+    }
+
+    [Fact]
+    public async Task Reads_and_writes_are_retried_after_transport_errors()
+    {
+        await using var harness = await ClientHarness.StartAsync(members: 2);
+        var orders = harness.Client.GetSequence("orders");
+        var failures = 0;
+        foreach (var member in harness.Members)
+        {
+            member.CallErrorSelector = method =>
+                method is "Create" or "SetKeyRetention" or "Remove" or "Get"
+                && Interlocked.Increment(ref failures) % 2 == 1
+                    ? new RpcException(new Status(StatusCode.Unavailable, "Broken by the test."))
+                    : null;
+        }
+
+        var created = await orders.CreateAsync(start: 10, step: 5);
+        Assert.Equal((10, 5, 5), (created.Start, created.Step, created.LastId));
+        Assert.Equal(new IdRange(10, 15, 5), await orders.NextAsync(2));
+        Assert.Equal(15, (await orders.GetAsync())!.LastId);
+        Assert.Equal(TimeSpan.FromDays(30), (await orders.SetKeyRetentionAsync(TimeSpan.FromDays(30))).KeyRetention);
+        Assert.True(await orders.RemoveAsync());
+        Assert.False(await orders.RemoveAsync());
+        Assert.Null(await orders.GetAsync());
+    }
+
+    [Fact]
+    public async Task Fails_over_when_all_calls_to_a_member_are_unavailable()
+    {
+        await using var harness = await ClientHarness.StartAsync(members: 3);
+        var orders = harness.Client.GetSequence("orders");
+        Assert.Equal(1, await orders.NextAsync());
+        var member = harness.Members.Single(candidate => candidate.OpenStreamCount == 1);
+        member.CallErrorSelector = method =>
+            method == "Describe" ? null : FakeCluster.CreateRpcException(StatusCode.Unavailable, "not-done");
+        member.BehaviorSelector = _ => ItemBehavior.ReplyUnavailable;
+        Assert.Equal(1, (await orders.GetAsync())!.LastId);
+        Assert.Equal(2, await orders.NextAsync());
+        await orders.RemoveAsync();
+    }
+
+    [Fact]
+    public async Task Fails_over_when_stream_requests_are_unavailable()
+    {
+        await using var harness = await ClientHarness.StartAsync(members: 2);
+        var orders = harness.Client.GetSequence("orders");
+        Assert.Equal(1, await orders.NextAsync());
+        harness.Members.Single(candidate => candidate.OpenStreamCount == 1).BehaviorSelector = _ =>
+            ItemBehavior.ReplyUnavailable;
+        Assert.Equal(2, await orders.NextAsync());
+    }
+
+    [Fact]
+    public async Task Write_is_retried_in_a_new_session_after_expiry()
+    {
+        await using var harness = await ClientHarness.StartAsync();
+        var orders = harness.Client.GetSequence("orders");
+        await orders.CreateAsync();
+        harness.Cluster.EndAllSessions();
+        Assert.True(await orders.RemoveAsync());
+    }
+
+    [Fact]
+    public async Task Lists_all_sequences_across_pages()
+    {
+        await using var harness = await ClientHarness.StartAsync();
+        foreach (var i in Enumerable.Range(0, 2500))
+        {
+            harness.Cluster.CreateSequence(
+                new Protocol.V1.CreateRequest
+                {
+                    Name = $"s{i:0000}",
+                    Start = 1,
+                    Step = 1,
+                }
+            );
+        }
+
+        var names = new List<string>();
+        await foreach (
+            var sequence in harness.Client.ListSequencesAsync(ReadLevel.Local, TestContext.Current.CancellationToken)
+        )
+        {
+            names.Add(sequence.Name);
+        }
+
+        Assert.Equal(Enumerable.Range(0, 2500).Select(i => $"s{i:0000}"), names);
+    }
+}

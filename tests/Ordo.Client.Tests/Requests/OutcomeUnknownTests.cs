@@ -1,0 +1,188 @@
+using Grpc.Core;
+using Ordo.Client.Tests.Members;
+using Ordo.Protocol.V1;
+
+namespace Ordo.Client.Tests.Requests;
+
+/// <summary>Nothing says that a request was not done while it may have been (PROMISES 15).</summary>
+public sealed class OutcomeUnknownTests
+{
+    [Theory]
+    [InlineData("keys-full")]
+    [InlineData("sequences-full")]
+    [InlineData("answers-full")]
+    public async Task Quota_error_on_a_retry_does_not_reject_an_applied_request(string reason)
+    {
+        await using var harness = await ClientHarness.StartAsync();
+        var member = harness.Members[0];
+        var attempts = 0;
+        member.BehaviorSelector = _ =>
+            Interlocked.Increment(ref attempts) switch
+            {
+                1 => ItemBehavior.ApplyAndDisconnect,
+                2 => ItemBehavior.Drop,
+                _ => ItemBehavior.Apply,
+            };
+        member.ReplyOverride = item =>
+            Volatile.Read(ref attempts) == 2
+                ? FakeCluster.CreateErrorReply(item, StatusCode.ResourceExhausted, reason)
+                : null;
+        var id = await harness.Client.GetSequence("orders").NextAsync();
+        Assert.Equal((1, 1), (id, harness.Cluster.GetIssuedCount("orders")));
+    }
+
+    [Fact]
+    public async Task Quota_error_on_the_first_attempt_is_a_rejection()
+    {
+        await using var harness = await ClientHarness.StartAsync();
+        harness.Members[0].BehaviorSelector = _ => ItemBehavior.Drop;
+        harness.Members[0].ReplyOverride = item =>
+            FakeCluster.CreateErrorReply(item, StatusCode.ResourceExhausted, "keys-full");
+        var rejected = await Assert.ThrowsAsync<OrdoRejectedException>(async () =>
+            await harness.Client.GetSequence("orders").NextAsync()
+        );
+        Assert.Equal(OrdoErrorCode.QuotaExceeded, rejected.ErrorCode);
+    }
+
+    [Fact]
+    public async Task Evicted_response_gives_an_unknown_outcome()
+    {
+        await using var harness = await ClientHarness.StartAsync();
+        harness.Members[0].ReplyOverride = item =>
+            FakeCluster.CreateErrorReply(item, StatusCode.FailedPrecondition, "answer-dropped");
+        await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(async () =>
+            await harness.Client.GetSequence("orders").NextAsync()
+        );
+    }
+
+    [Fact]
+    public async Task Write_with_an_evicted_response_fails_without_retry_or_failover()
+    {
+        await using var harness = await ClientHarness.StartAsync();
+        var member = harness.Members[0];
+        var calls = 0;
+        member.OnCallReceived = method => calls += method == "Create" ? 1 : 0;
+        member.CallErrorSelector = method =>
+            method == "Create" ? FakeCluster.CreateRpcException(StatusCode.FailedPrecondition, "answer-dropped") : null;
+        var orders = harness.Client.GetSequence("orders");
+        for (var attempts = 1; attempts <= 5; attempts++)
+        {
+            await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() => orders.CreateAsync());
+            Assert.Equal(attempts, calls);
+        }
+
+        member.CallErrorSelector = _ => null;
+        await orders.CreateAsync();
+        Assert.Equal(1, member.TotalConnectionCount);
+    }
+
+    [Theory]
+    [InlineData(StatusCode.ResourceExhausted)]
+    [InlineData(StatusCode.FailedPrecondition)]
+    [InlineData(StatusCode.NotFound)]
+    [InlineData(StatusCode.InvalidArgument)]
+    internal async Task Status_without_an_Ordo_error_code_is_retried(StatusCode code)
+    {
+        await using var harness = await ClientHarness.StartAsync();
+        var member = harness.Members[0];
+        var calls = 0;
+        var items = 0;
+        member.CallErrorSelector = method =>
+            method is "Create" or "Get" && Interlocked.Increment(ref calls) % 2 == 1
+                ? new RpcException(new Status(code, "Said on the way."))
+                : null;
+        member.ReplyOverride = item =>
+            Interlocked.Increment(ref items) == 1
+                ? new NextItemReply
+                {
+                    Number = item.Number,
+                    Code = (int)code,
+                    Detail = "Said on the way.",
+                }
+                : null;
+        var orders = harness.Client.GetSequence("orders");
+        Assert.Equal(9, (await orders.CreateAsync(start: 10)).LastId);
+        Assert.Equal(10, await orders.NextAsync());
+        Assert.Equal(10, (await orders.GetAsync())!.LastId);
+    }
+
+    [Theory]
+    [InlineData(StatusCode.ResourceExhausted, "sequences-full")]
+    [InlineData(StatusCode.InvalidArgument, "invalid")]
+    [InlineData(StatusCode.Unimplemented, "")]
+    internal async Task In_doubt_write_has_unknown_outcome_if_only_its_retry_is_rejected(StatusCode code, string reason)
+    {
+        await using var harness = await ClientHarness.StartAsync();
+        var calls = 0;
+        harness.Members[0].CallErrorSelector = method =>
+            method != "Create" ? null
+            : Interlocked.Increment(ref calls) == 1
+                ? new RpcException(new Status(StatusCode.Unavailable, "Broken by the test."))
+            : FakeCluster.CreateRpcException(code, reason);
+        var call = harness.Client.GetSequence("orders").CreateAsync();
+        await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() => call);
+    }
+
+    [Fact]
+    public async Task In_doubt_write_is_rejected_by_its_stored_response()
+    {
+        await using var harness = await ClientHarness.StartAsync();
+        var calls = 0;
+        harness.Members[0].CallErrorSelector = method =>
+            method != "Create" ? null
+            : Interlocked.Increment(ref calls) == 1
+                ? new RpcException(new Status(StatusCode.Unavailable, "Broken by the test."))
+            : FakeCluster.CreateRpcException(StatusCode.AlreadyExists, "differs");
+        var call = harness.Client.GetSequence("orders").CreateAsync();
+        Assert.Equal(
+            OrdoErrorCode.ConfigurationMismatch,
+            (await Assert.ThrowsAsync<OrdoRejectedException>(() => call)).ErrorCode
+        );
+    }
+
+    [Fact]
+    public async Task In_doubt_write_has_unknown_outcome_after_a_cluster_mismatch()
+    {
+        var (cluster, otherCluster) = (new FakeCluster(), new FakeCluster());
+        await using var member = await FakeMember.StartAsync(cluster);
+        await using var client = ClientHarness.CreateClient(ClientHarness.CreateOptions(members: member));
+        var received = new TaskCompletionSource();
+        member.OnCallReceived = method =>
+        {
+            if (method == "Create")
+            {
+                received.TrySetResult();
+            }
+        };
+        member.BeforeCall = method => method == "Create" ? new TaskCompletionSource().Task : Task.CompletedTask;
+        var call = client.GetSequence("orders").CreateAsync();
+        await received.Task.WaitAsync(Wait.DefaultTimeout);
+        await member.StopAsync();
+        await using var foreignMember = await FakeMember.StartAsync(otherCluster, port: member.Port);
+        await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() => call);
+    }
+
+    [Fact]
+    public async Task Timeout_of_a_write_includes_its_time_in_the_queue()
+    {
+        await using var harness = await ClientHarness.StartAsync(timeout: 3 * ClientHarness.ShortTimeout); // The first of them leave before it has passed, also on a busy machine.
+        var creates = 0;
+        harness.Members[0].OnCallReceived = method => Interlocked.Add(ref creates, method == "Create" ? 1 : 0);
+        harness.Members[0].BeforeCall = method =>
+            method == "Create" ? new TaskCompletionSource().Task : Task.CompletedTask;
+        var calls = Enumerable
+            .Range(0, 12)
+            .Select(i => harness.Client.GetSequence($"orders-{i}").CreateAsync())
+            .ToList();
+        await ((Task)Task.WhenAll(calls)).ConfigureAwait(
+            ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext
+        );
+        Assert.All(calls, call => Assert.IsAssignableFrom<OrdoException>(call.Exception!.InnerException));
+        Assert.NotEqual(0, Volatile.Read(ref creates));
+
+        // A write that is sent just before its deadline may never reach the member, and one write may be sent twice.
+        // If each timeout started when the write's turn came, all twelve would have been sent.
+        var outcomeUnknownCount = calls.Count(call => call.Exception!.InnerException is OrdoOutcomeUnknownException);
+        Assert.InRange(outcomeUnknownCount, 1, calls.Count - 1);
+    }
+}

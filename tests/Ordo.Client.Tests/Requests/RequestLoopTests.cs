@@ -1,0 +1,266 @@
+using System.Diagnostics.Metrics;
+using Ordo.Client.Requests;
+using Ordo.Client.Tests.Members;
+
+namespace Ordo.Client.Tests.Requests;
+
+/// <summary>The loop of a lane: whose it is, and what becomes of its callers when it breaks.</summary>
+public sealed class RequestLoopTests
+{
+    private static readonly AsyncLocal<string?> CallerContext = new();
+
+    [Fact]
+    public async Task Crashed_loop_fails_its_callers_and_restarts_on_the_next_request()
+    {
+        var random = new ThreadSafeRandom(1);
+        await using var member = await FakeMember.StartAsync(new FakeCluster());
+        var client = ClientHarness.CreateClient(ClientHarness.CreateOptions(members: member), random);
+        var orders = client.GetSequence("orders");
+        Assert.Equal(1, await orders.NextAsync());
+        member.BehaviorSelector = _ => ItemBehavior.ReplyUnavailable;
+        random.OnNextDouble = () => throw new InvalidTimeZoneException("A fault of the test.");
+        var call = orders.NextAsync().AsTask();
+        var failure = await Assert.ThrowsAnyAsync<OrdoException>(() => call);
+        Assert.IsType<InvalidTimeZoneException>(failure.InnerException);
+        random.OnNextDouble = () => { };
+        member.BehaviorSelector = _ => ItemBehavior.Apply;
+        Assert.Equal(2, await orders.NextAsync());
+        await client.DisposeAsync();
+        Assert.Equal(2, member.Cluster.GetIssuedCount("orders"));
+    }
+
+    [Fact]
+    public async Task Response_received_before_a_loop_crash_is_delivered_once()
+    {
+        var random = new ThreadSafeRandom(1);
+        await using var member = await FakeMember.StartAsync(new FakeCluster());
+        await using var client = ClientHarness.CreateClient(ClientHarness.CreateOptions(members: member), random);
+        member.BehaviorSelector = item => item.Number == 2 ? ItemBehavior.ReplyUnavailable : ItemBehavior.Apply;
+        random.OnNextDouble = () => throw new InvalidTimeZoneException("A fault of the test.");
+        var orders = client.GetSequence("orders");
+        var calls = await SendInOneFrameAsync(member, () => [orders.NextAsync().AsTask(), orders.NextAsync().AsTask()]);
+        Assert.Equal(1, await calls[0]);
+        Assert.IsType<InvalidTimeZoneException>(
+            (await Assert.ThrowsAsync<OrdoUnavailableException>(() => calls[1])).InnerException
+        );
+        random.OnNextDouble = () => { };
+        member.BehaviorSelector = _ => ItemBehavior.Apply;
+        Assert.Equal([2, 3], (await Task.WhenAll(orders.NextAsync().AsTask(), orders.NextAsync().AsTask())).Order());
+    }
+
+    [Fact]
+    public async Task Throwing_listener_of_abandoned_IDs_does_not_affect_callers()
+    {
+        const int AbandonedCount = 7919; // No other test abandons as many: the meter is that of the process.
+        await using var harness = await ClientHarness.StartAsync();
+        var member = harness.Members[0];
+        var thrown = 0;
+        using var listener = StartThrowingListener("ordo.client.abandoned_ids", AbandonedCount, () =>
+            Interlocked.Increment(ref thrown)
+        );
+        using var cancellationSource = new CancellationTokenSource();
+        member.OnItemReceived = item => // Done by then, and no answer has left.
+        {
+            if (item.Count == AbandonedCount)
+            {
+                cancellationSource.Cancel();
+            }
+        };
+        var orders = harness.Client.GetSequence("orders");
+        var calls = await SendInOneFrameAsync(member, () =>
+            [
+                AllocateFirstIdAsync(1),
+                AllocateFirstIdAsync(AbandonedCount),
+                AllocateFirstIdAsync(1),
+                AllocateFirstIdAsync(1),
+            ]
+        );
+        Assert.Equal(1, await calls[0]);
+        var canceled = await Assert.ThrowsAsync<OrdoCanceledException>(() => calls[1]);
+        Assert.Equal(new IdRange(2, 7920, 1), await canceled.Outcome);
+        Assert.Equal((7921, 7922), (await calls[2], await calls[3]));
+        Assert.Equal(7923, await orders.NextAsync());
+        Assert.Equal((1, 1), (Volatile.Read(ref thrown), member.TotalConnectionCount));
+
+        async Task<long> AllocateFirstIdAsync(int count) =>
+            (await orders.NextAsync(count, count == 1 ? CancellationToken.None : cancellationSource.Token)).First;
+    }
+
+    [Fact]
+    public async Task Throwing_listener_of_retries_does_not_stop_the_send_loop()
+    {
+        const int RetriedCount = 337; // No other test repeats as many in one frame.
+        await using var harness = await ClientHarness.StartAsync();
+        var member = harness.Members[0];
+        var thrown = 0;
+        using var listener = StartThrowingListener("ordo.client.repeats", RetriedCount, () =>
+            Interlocked.Increment(ref thrown)
+        );
+        var receivedCount = 0;
+        member.BehaviorSelector = _ =>
+            Volatile.Read(ref receivedCount) < RetriedCount ? ItemBehavior.Drop : ItemBehavior.Apply;
+        member.OnItemReceived = _ =>
+        {
+            if (Interlocked.Increment(ref receivedCount) == RetriedCount)
+            {
+                member.AbortConnections();
+            }
+        };
+        var orders = harness.Client.GetSequence("orders");
+        var calls = await SendInOneFrameAsync(member, () =>
+            [.. Enumerable.Range(0, RetriedCount).Select(_ => orders.NextAsync().AsTask())]
+        );
+        Assert.Equal(Enumerable.Range(1, RetriedCount).Select(id => (long)id), (await Task.WhenAll(calls)).Order());
+        Assert.Equal(RetriedCount + 1, await orders.NextAsync());
+        Assert.Equal(1, Volatile.Read(ref thrown));
+    }
+
+    [Fact]
+    public async Task Send_loop_crash_closes_the_connection_and_the_client_reconnects()
+    {
+        await using var harness = await ClientHarness.StartAsync();
+        var orders = harness.Client.GetSequence("orders");
+        Assert.Equal(1, await orders.NextAsync());
+        var clock = new AcceleratedClock();
+        var now = clock.GetTimestamp();
+        var invalidRequest = new PendingRequest(new RequestPool());
+        var call = new ValueTask<long>(invalidRequest, invalidRequest.Version).AsTask();
+        invalidRequest.Initialize(
+            null!,
+            1,
+            payload: null,
+            idempotencyKey: null,
+            mustExist: false,
+            now,
+            now + (10 * clock.TimestampFrequency),
+            CancellationToken.None
+        ); // Nothing can send a name that is not there.
+        harness.Client.Streams.Add(invalidRequest);
+        await Assert.ThrowsAnyAsync<OrdoException>(() => call);
+        Assert.Equal(2, await orders.NextAsync());
+        Assert.True(harness.Members[0].TotalConnectionCount > 1);
+    }
+
+    [Fact]
+    public async Task Background_loop_does_not_capture_the_execution_context()
+    {
+        var random = new ThreadSafeRandom(1);
+        var observedContexts = new System.Collections.Concurrent.ConcurrentBag<string?>();
+        random.OnNextDouble = () => observedContexts.Add(CallerContext.Value);
+        await using var member = await FakeMember.StartAsync(new FakeCluster());
+        await using var client = ClientHarness.CreateClient(ClientHarness.CreateOptions(members: member), random);
+        var rejections = 0;
+        member.BehaviorSelector = _ =>
+            Interlocked.Increment(ref rejections) <= 2 ? ItemBehavior.ReplyUnavailable : ItemBehavior.Apply;
+        CallerContext.Value = "the first caller";
+        var call = client.GetSequence("orders").NextAsync();
+        CallerContext.Value = null;
+        Assert.Equal(1, await call);
+        Assert.NotEmpty(observedContexts);
+        Assert.All(observedContexts, Assert.Null);
+    }
+
+    [Fact]
+    public async Task Calls_succeed_with_suppressed_execution_context_flow()
+    {
+        await using var member = await FakeMember.StartAsync(new FakeCluster());
+        var suppressed = ExecutionContext.SuppressFlow();
+        var client = ClientHarness.CreateClient(ClientHarness.CreateOptions(members: member));
+        var call = client.GetSequence("orders").NextAsync();
+        suppressed.Undo();
+        Assert.Equal(1, await call);
+        await client.DisposeAsync();
+    }
+
+    [Fact]
+    public async Task Concurrent_calls_survive_repeated_disconnects()
+    {
+        await using var harness = await ClientHarness.StartAsync(members: 2);
+        var orders = harness.Client.GetSequence("orders");
+        var failures = 0;
+        foreach (var member in harness.Members)
+        {
+            member.OnCallReceived = method =>
+            {
+                if (
+                    method is "OpenSession" or "Get"
+                    && Interlocked.Increment(ref failures) is < 60 and var callNumber
+                    && callNumber % 3 == 0
+                )
+                {
+                    member.AbortConnections();
+                }
+            };
+        }
+
+        var calls = Enumerable.Range(0, 3000).Select(_ => orders.NextAsync().AsTask()).ToList();
+        var reads = Enumerable.Range(0, 50).Select(_ => orders.GetAsync()).ToList();
+        Assert.Equal(Enumerable.Range(1, 3000).Select(id => (long)id), (await Task.WhenAll(calls)).Order());
+        await Task.WhenAll(reads);
+    }
+
+    [Fact]
+    public async Task Premature_GetResult_throws_without_losing_the_result()
+    {
+        await using var harness = await ClientHarness.StartAsync();
+        var received = new TaskCompletionSource();
+        harness.Members[0].OnItemReceived = _ => received.TrySetResult();
+        harness.Members[0].BehaviorSelector = _ => ItemBehavior.ApplyWithoutReply;
+        var orders = harness.Client.GetSequence("orders");
+
+        // NextAsync is bypassed because it returns an ordinary task while another test listens to the telemetry.
+        var request = harness.Client.EnqueueNext(
+            (RemoteSequence)orders,
+            1,
+            idempotencyKey: null,
+            CancellationToken.None
+        );
+        var early = new ValueTask<long>(request, request.Version);
+        await received.Task;
+        Assert.Throws<InvalidOperationException>(() => early.GetAwaiter().GetResult());
+        var other = orders.NextAsync().AsTask();
+        harness.Members[0].BehaviorSelector = _ => ItemBehavior.Apply;
+        harness.Members[0].AbortConnections();
+        Assert.Equal(1, await early);
+        Assert.Equal(2, await other);
+    }
+
+    /// <summary>Begins calls while the member does not say who it is, so that they leave together.</summary>
+    private static async Task<Task<long>[]> SendInOneFrameAsync(FakeMember member, Func<Task<long>[]> startCalls)
+    {
+        var connectGate = new TaskCompletionSource();
+        member.BeforeCall = _ => connectGate.Task;
+        var calls = startCalls();
+        connectGate.SetResult();
+        await Wait.UntilAsync(() => member.FrameItemCounts.Count > 0);
+        Assert.Equal(calls.Length, member.FrameItemCounts[0]);
+        return calls;
+    }
+
+    /// <summary>Listens to a counter, and throws when it counts as many at once.</summary>
+    private static MeterListener StartThrowingListener(string counter, long count, Action onThrow)
+    {
+        var listener = new MeterListener
+        {
+            InstrumentPublished = (instrument, listener) =>
+            {
+                if (instrument.Meter.Name == OrdoClientTelemetry.Name && instrument.Name == counter)
+                {
+                    listener.EnableMeasurementEvents(instrument);
+                }
+            },
+        };
+        listener.SetMeasurementEventCallback<long>(
+            (_, measurement, _, _) =>
+            {
+                if (measurement == count)
+                {
+                    onThrow();
+                    throw new InvalidTimeZoneException("A listener of the test.");
+                }
+            }
+        );
+        listener.Start();
+        return listener;
+    }
+}

@@ -1,0 +1,52 @@
+using System.Text;
+using Ordo.Primitives;
+using Ordo.Raft.Tests.Cluster;
+
+namespace Ordo.Raft.Tests.Checks;
+
+/// <summary>
+/// Log Matching (paper figure 3): two logs with an entry of the same index and term are identical up to it. It holds by
+/// induction when an index and term ever stand for one command behind one predecessor only.
+/// </summary>
+internal sealed class LogMatchingChecker : IStepObserver
+{
+    private readonly Dictionary<
+        (LogIndex Index, Term Term),
+        (Term PreviousTerm, EntryKind Kind, string Command)
+    > _seenEntries = [];
+    private readonly Dictionary<MemberId, (LogIndex LastIndex, Term LastTerm)> _lastChecked = [];
+
+    public void OnStepEnded(RaftTestCluster cluster, RaftTestMember member, RaftEffects effects)
+    {
+        var machine = member.Machine;
+        var lastEntry = (machine.LastIndex, machine.TermAt(machine.LastIndex) ?? default);
+        if (_lastChecked.TryGetValue(member.Id, out var before) && before == lastEntry)
+        {
+            return;
+        }
+
+        _lastChecked[member.Id] = lastEntry;
+        for (var index = machine.BaseIndex + 1; index <= machine.LastIndex; index += 1)
+        {
+            CheckEntry(machine, index);
+        }
+    }
+
+    private void CheckEntry(RaftMachine machine, LogIndex index)
+    {
+        var entry = machine.EntryAt(index);
+        var seen = (machine.TermAt(index - 1) ?? default, entry.Kind, Encoding.UTF8.GetString(entry.Command.Span));
+        if (!_seenEntries.TryAdd((index, entry.Term), seen))
+        {
+            Assert.True(
+                _seenEntries[(index, entry.Term)] == seen,
+                $"Entry {index} of term {entry.Term} stands for two things."
+            );
+        }
+
+        Assert.True(
+            entry.Index == index && entry.Term >= seen.Item1,
+            $"Entry {index} of term {entry.Term} is out of place."
+        );
+    }
+}

@@ -1,0 +1,67 @@
+using Ordo.Primitives;
+using Ordo.Raft.Tests.Cluster;
+
+namespace Ordo.Raft.Tests.Checks;
+
+/// <summary>A message leaves only when everything that it asserts is on the sender's disk.</summary>
+internal sealed class PersistBeforeSendChecker : IStepObserver
+{
+    public void OnStepEnded(RaftTestCluster cluster, RaftTestMember member, RaftEffects effects)
+    {
+        foreach (var (to, message) in effects.Messages)
+        {
+            CheckMessage(cluster, member, to, (RaftMessage)message);
+        }
+    }
+
+    private static void CheckMessage(RaftTestCluster cluster, RaftTestMember member, MemberId to, RaftMessage message)
+    {
+        var disk = member.Disk;
+        var requiredTerm = message switch
+        {
+            PreVoteRequest => new Term(message.Term.Value - 1),
+            PreVoteReply { Granted: true } => default, // It repeats the term asked for and asserts nothing of its own.
+            _ => message.Term,
+        };
+        Assert.True(
+            disk.Term >= requiredTerm,
+            $"Member {member.Id} sends {message}, but its disk has term {disk.Term}."
+        );
+        var isPersisted = message switch
+        {
+            VoteRequest => disk.Term == message.Term && disk.VotedFor == member.Id,
+            VoteReply { Granted: true } => disk.Term == message.Term && disk.VotedFor == to,
+            AppendAccepted { MatchIndex: var matchIndex } => HasPersistedUpTo(
+                member,
+                cluster[to],
+                message.Term,
+                matchIndex
+            ),
+            HeartbeatReply { MatchIndex: var matchIndex } => HasPersistedUpTo(
+                member,
+                cluster[to],
+                message.Term,
+                matchIndex
+            ),
+            _ => true,
+        };
+        Assert.True(isPersisted, $"Member {member.Id} sends {message} before it is on its disk.");
+    }
+
+    /// <summary>
+    /// An acknowledgement says that the own log, up to there, is that of the term's leader, and flushed.
+    /// </summary>
+    private static bool HasPersistedUpTo(RaftTestMember member, RaftTestMember leader, Term term, LogIndex matchIndex)
+    {
+        var entryTerm = member.Machine.TermAt(matchIndex);
+        var isLeader = leader.IsUp && leader.Machine.Role == RaftRole.Leader && leader.Machine.Term == term;
+        return matchIndex < member.Machine.BaseIndex
+            || (
+                entryTerm is { } localTerm
+                && member.Disk.ContainsEntry(matchIndex, localTerm)
+                && (
+                    !isLeader || matchIndex < leader.Machine.BaseIndex || leader.Machine.TermAt(matchIndex) == localTerm
+                )
+            );
+    }
+}

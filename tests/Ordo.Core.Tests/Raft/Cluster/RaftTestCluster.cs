@@ -1,0 +1,262 @@
+using System.Text;
+using Ordo.Primitives;
+
+namespace Ordo.Raft.Tests.Cluster;
+
+/// <summary>
+/// Members and the network between them. Nothing happens by itself: whoever drives it decides which packet arrives,
+/// which flush ends, whose clock moves and who crashes.
+/// </summary>
+internal sealed class RaftTestCluster
+{
+    private const int SnapshotPartBytes = 12; // Of a snapshot, at each reading: whole pieces of the sizes in the traces.
+
+    private readonly HashSet<(MemberId From, MemberId To)> _cutLinks = [];
+    private readonly IStepObserver[] _observers;
+    private ulong _seed;
+
+    public RaftTestCluster(IEnumerable<RaftOptions> options, ulong seed, params IStepObserver[] observers)
+    {
+        _seed = seed;
+        _observers = observers;
+        Members = [.. options.Select(o => new RaftTestMember(o))];
+        foreach (var member in Members)
+        {
+            member.Start(_seed++);
+        }
+    }
+
+    public IReadOnlyList<RaftTestMember> Members { get; }
+
+    /// <summary>
+    /// Parts of snapshots wait for <see cref="RunSnapshotJobs"/>; otherwise they are read and written at once.
+    /// </summary>
+    public bool DeferSnapshotJobs { get; init; }
+
+    /// <summary>The packets under way, in the order in which they were sent.</summary>
+    public List<Packet> InFlightPackets { get; } = [];
+
+    public RaftTestMember this[MemberId id] => Members[id.Value - 1];
+
+    public bool IsLinkCut(MemberId from, MemberId to) => _cutLinks.Contains((from, to));
+
+    public void CutLink(MemberId from, MemberId to) => _cutLinks.Add((from, to));
+
+    public void HealLinks() => _cutLinks.Clear();
+
+    /// <summary>A packet arrives, or is lost when its receiver is down.</summary>
+    public void DeliverPacket(Packet packet)
+    {
+        var member = this[packet.To];
+        if (member.IsUp)
+        {
+            member.Machine.Receive(packet.From, packet.Message, member.Clock);
+            EndStep(member);
+        }
+    }
+
+    public void Tick(RaftTestMember member)
+    {
+        member.Machine.Tick(member.Clock);
+        EndStep(member);
+    }
+
+    public bool TryPropose(RaftTestMember member, MemberId origin, string command)
+    {
+        var accepted = member.Machine.TryPropose(origin, Encoding.UTF8.GetBytes(command));
+        EndStep(member);
+        return accepted;
+    }
+
+    /// <summary>Offers another membership to a member.</summary>
+    public bool TryChangeMembership(RaftTestMember member, Membership membership)
+    {
+        var command = new ByteWriter();
+        membership.Write(command);
+        var accepted = member.Machine.TryProposeMembershipChange(member.Id, command.WrittenMemory.ToArray());
+        EndStep(member);
+        return accepted;
+    }
+
+    public void RequestReadBarrier(RaftTestMember member, long ticket)
+    {
+        foreach (var observer in _observers)
+        {
+            observer.OnReadBarrierRequested(ticket);
+        }
+
+        member.Machine.RequestReadBarrier(ticket);
+        EndStep(member);
+    }
+
+    public bool TryTransferLeadership(RaftTestMember member, MemberId to)
+    {
+        var accepted = member.Machine.TryTransferLeadership(to, member.Clock);
+        EndStep(member);
+        return accepted;
+    }
+
+    public void DisconnectPeer(RaftTestMember member, MemberId peer)
+    {
+        member.Machine.OnPeerDisconnected(peer, member.Clock);
+        EndStep(member);
+    }
+
+    public void ConnectPeer(RaftTestMember member, MemberId peer)
+    {
+        member.Machine.OnPeerConnected(peer);
+        EndStep(member);
+    }
+
+    /// <summary>The flush under way is done.</summary>
+    public void CompleteFlush(RaftTestMember member)
+    {
+        var batch = member.FlushingBatch ?? throw new InvalidOperationException($"Member {member.Id} flushes nothing.");
+        member.FlushingBatch = null;
+        member.Disk.Persist(batch);
+        member.Machine.OnPersisted(batch.PersistId);
+        EndStep(member);
+    }
+
+    /// <summary>
+    /// The snapshot received is durable and becomes the state, unless the state is already beyond it.
+    /// </summary>
+    public bool CompleteSnapshotInstall(RaftTestMember member)
+    {
+        var snapshot = member.PendingInstalls.Dequeue();
+        member.Disk.SaveSnapshot(snapshot);
+        var installed = member.Machine.TryInstallSnapshot(
+            snapshot.Index,
+            snapshot.Term,
+            RaftTestMember.ReadMembership(snapshot)
+        );
+        if (installed)
+        {
+            member.RestoreSnapshot(snapshot);
+        }
+
+        EndStep(member);
+        return installed;
+    }
+
+    /// <summary>There was no room for the snapshot received.</summary>
+    public void FailSnapshotInstall(RaftTestMember member)
+    {
+        var snapshot = member.PendingInstalls.Dequeue();
+        member.Machine.OnSnapshotWriteFailed(snapshot.Index, member.Clock);
+        EndStep(member);
+    }
+
+    /// <summary>The disk does what is wanted with parts of snapshots, up to so many jobs.</summary>
+    public void RunSnapshotJobs(RaftTestMember member, int maxJobs = int.MaxValue)
+    {
+        for (; maxJobs > 0 && member.SnapshotJobs.TryDequeue(out var job); maxJobs--)
+        {
+            job();
+            EndStep(member);
+        }
+    }
+
+    /// <summary>The disk of a member has no room, or has room again.</summary>
+    public void SetFreeSpace(RaftTestMember member, bool hasFreeSpace)
+    {
+        member.Machine.OnFreeSpaceChanged(hasFreeSpace, member.Clock);
+        EndStep(member);
+    }
+
+    /// <summary>The snapshot that the machine wants is opened; nothing happens without one.</summary>
+    public void OpenSnapshot(RaftTestMember member)
+    {
+        if (member.Disk.Snapshot is { } snapshot)
+        {
+            member.ShouldOpenSnapshot = false;
+            member.OpenedSnapshot = snapshot;
+            member.Machine.OnSnapshotOpened(snapshot.GetPart(0, 0));
+            EndStep(member);
+        }
+    }
+
+    /// <summary>Makes the state durable as a snapshot and cuts memory and disk behind it.</summary>
+    public void Compact(RaftTestMember member, int retainEntries)
+    {
+        if (member.AppliedIndex > member.Disk.SnapshotIndex && member.Machine.TermAt(member.AppliedIndex) is { } term)
+        {
+            member.Disk.SaveSnapshot(member.CreateSnapshot(term));
+        }
+
+        member.Machine.Compact(member.Disk.SnapshotIndex, retainEntries, retainBytes: long.MaxValue);
+        member.Disk.CompactTo(member.Disk.SnapshotIndex - retainEntries);
+        EndStep(member);
+    }
+
+    /// <summary>The process ends. The flush under way is lost, or reached the disk without being reported.</summary>
+    public void Crash(RaftTestMember member, bool flushSurvives)
+    {
+        if (flushSurvives && member.FlushingBatch is { } batch)
+        {
+            member.Disk.Persist(batch);
+        }
+
+        member.Stop();
+    }
+
+    public void Restart(RaftTestMember member)
+    {
+        member.Start(_seed++);
+        foreach (var observer in _observers)
+        {
+            observer.OnRestarted(member);
+        }
+
+        EndStep(member);
+    }
+
+    private void EndStep(RaftTestMember member)
+    {
+        var effects = member.Machine.CollectEffects(diskIdle: member.FlushingBatch is null);
+        foreach (var observer in _observers)
+        {
+            observer.OnStepEnded(this, member, effects);
+        }
+
+        foreach (var (to, message) in effects.Messages)
+        {
+            if (!IsLinkCut(member.Id, to))
+            {
+                InFlightPackets.Add(new Packet(member.Id, to, (RaftMessage)message));
+            }
+        }
+
+        foreach (var entry in effects.CommittedEntries)
+        {
+            member.Apply(entry);
+        }
+
+        member.FlushingBatch ??= effects.BatchToPersist;
+        foreach (var (to, offset) in effects.SnapshotReadRequests)
+        {
+            var part = member.OpenedSnapshot!.GetPart(
+                offset,
+                Math.Min(SnapshotPartBytes, member.OpenedSnapshot.Bytes.Length - (int)offset)
+            );
+            member.SnapshotJobs.Enqueue(() => member.Machine.OnSnapshotPartRead(to, part));
+        }
+
+        foreach (var part in effects.ReceivedSnapshotParts)
+        {
+            member.SnapshotJobs.Enqueue(() =>
+            {
+                member.ReceiveSnapshotPart(part);
+                member.Machine.OnSnapshotPartWritten(part.Index, part.EndOffset);
+            });
+        }
+
+        member.OpenedSnapshot = effects.ShouldCloseSnapshot ? null : member.OpenedSnapshot;
+        member.ShouldOpenSnapshot |= effects.ShouldOpenSnapshot;
+        member.Machine.ClearEffects();
+        if (!DeferSnapshotJobs)
+        {
+            RunSnapshotJobs(member);
+        }
+    }
+}

@@ -1,0 +1,105 @@
+using System.Globalization;
+using System.Text;
+using Ordo.Primitives;
+using Ordo.Raft.Tests.Cluster;
+
+namespace Ordo.Raft.Tests.Traces;
+
+/// <summary>
+/// How a trace writes things: an entry is <c>index.term:command</c>, the no-op of a term <c>index.term</c>, a place
+/// <c>index.term</c>.
+/// </summary>
+internal static class TraceFormatter
+{
+    public static string Format(RaftEntry entry) =>
+        entry.Kind == EntryKind.NoOp ? $"{entry.Index}.{entry.Term}"
+        : entry.Kind == EntryKind.ConfigurationChange
+            ? $"{entry.Index}.{entry.Term}:{Format(Membership.Read(entry.Command.Span))}"
+        : $"{entry.Index}.{entry.Term}:{DecodeUtf8(entry.Command)}";
+
+    private static string Format(Membership membership) =>
+        $"voters {string.Join(',', membership.Voters)}{(membership.Learners.Count > 0 ? $" learners {string.Join(',', membership.Learners)}" : "")}";
+
+    public static string Format(ReadOnlyMemory<RaftEntry> entries)
+    {
+        var text = new StringBuilder("[");
+        foreach (var entry in entries.Span)
+        {
+            text.Append(text.Length > 1 ? " " : "").Append(Format(entry));
+        }
+
+        return text.Append(']').ToString();
+    }
+
+    public static string Format(PersistBatch batch) =>
+        $"flushes term {batch.Term} vote {Format(batch.VotedFor)} behind {batch.PrevLogIndex}.{batch.PrevLogTerm} {Format(batch.Entries)}";
+
+    public static string Format(SnapshotPart part) =>
+        part.TotalBytes == 0
+            ? $"gives up snapshot {part.Index}.{part.Term}"
+            : $"takes \"{Encoding.UTF8.GetString(part.Bytes.Span)}\" of snapshot {part.Index}.{part.Term}{(part.IsLast ? ", and installs it" : "")}";
+
+    public static string Format(MemberId member) => member.IsNone ? "-" : member.ToString();
+
+    /// <summary>The first word is the kind by which a script picks messages.</summary>
+    public static string Format(RaftMessage message) =>
+        message switch
+        {
+            PreVoteRequest m => $"prevote? t{m.Term} last {m.LastLogIndex}.{m.LastLogTerm}",
+            PreVoteReply m => $"prevote t{m.Term} {FormatYesNo(m.Granted)}",
+            VoteRequest m =>
+                $"vote? t{m.Term} last {m.LastLogIndex}.{m.LastLogTerm}{(m.IsLeadershipTransfer ? " transfer" : "")}",
+            VoteReply m => $"vote t{m.Term} {FormatYesNo(m.Granted)}",
+            AppendRequest m =>
+                $"append t{m.Term} behind {m.PrevLogIndex}.{m.PrevLogTerm} {Format(m.Entries)} commit {m.LeaderCommit}",
+            AppendAccepted m => $"accepted t{m.Term} match {m.MatchIndex}",
+            AppendRejected m => $"rejected t{m.Term} at {m.RejectedIndex} hint {m.HintIndex}.{m.HintTerm}",
+            Heartbeat m => $"heartbeat t{m.Term} round {m.Round} commit {m.LeaderCommit}",
+            HeartbeatReply m => $"heard t{m.Term} round {m.Round} received {m.ReceivedIndex} match {m.MatchIndex}",
+            CommitNotice m => $"commit t{m.Term} {m.LeaderCommit}",
+            ReadIndexRequest m => $"read? t{m.Term} #{m.Ticket}",
+            ReadIndexReply m => $"read t{m.Term} #{m.Ticket} at {m.ReadIndex}",
+            SnapshotChunk m =>
+                $"chunk t{m.Term} snapshot {m.LastIncludedIndex}.{m.LastIncludedTerm} bytes {m.Offset}+{m.Bytes.Length} of {m.TotalBytes}",
+            SnapshotProgress m => $"progress t{m.Term} snapshot {m.LastIncludedIndex} next {m.NextOffset}",
+            TimeoutNow m => $"timeout-now t{m.Term}",
+            _ => throw new ArgumentOutOfRangeException(nameof(message), message, "No text for this message."),
+        };
+
+    public static string Format(RaftTestMember member)
+    {
+        if (!member.IsUp)
+        {
+            var disk = member.Disk;
+            return $"{member.Id} down term {disk.Term} vote {Format(disk.VotedFor)} last {disk.LastIndex} snapshot {disk.SnapshotIndex}";
+        }
+
+        var machine = member.Machine;
+        var text = new StringBuilder();
+        text.Append(
+            CultureInfo.InvariantCulture,
+            $"{member.Id} {Format(machine.Role)} t{machine.Term} vote {Format(member.Disk.VotedFor)} leader {Format(machine.Leader)}"
+        );
+        text.Append(CultureInfo.InvariantCulture, $" commit {machine.CommitIndex} flushed {machine.FlushedIndex} log ");
+        text.Append(CultureInfo.InvariantCulture, $"{machine.BaseIndex}.{machine.TermAt(machine.BaseIndex)}|");
+        for (var index = machine.BaseIndex + 1; index <= machine.LastIndex; index += 1)
+        {
+            text.Append(' ').Append(Format(machine.EntryAt(index)));
+        }
+
+        return text.ToString();
+    }
+
+    public static string Format(RaftRole role) =>
+        role switch
+        {
+            RaftRole.Follower => "follower",
+            RaftRole.PreCandidate => "pre-candidate",
+            RaftRole.Candidate => "candidate",
+            _ => "leader",
+        };
+
+    private static string DecodeUtf8(ReadOnlyMemory<byte> bytes) => Encoding.UTF8.GetString(bytes.Span);
+
+    private static string FormatYesNo(bool granted) => granted ? "yes" : "no";
+}

@@ -1,0 +1,396 @@
+using Ordo.Primitives;
+
+namespace Ordo.Replication.Tests;
+
+public sealed class BootstrapMachineTests
+{
+    private static readonly MemberId[] Members = [new(1), new(2), new(3)];
+
+    [Fact]
+    public void Empty_members_bootstrap_after_exchanging_handshakes()
+    {
+        var machines = Members.Select(member => CreateEmptyMachine(member, bootstrap: true)).ToArray();
+        ExchangeHandshakes(machines[0], machines[1]);
+        Assert.All(machines, machine => Assert.Equal(BootstrapState.Bootstrapping, machine.State));
+        ExchangeHandshakes(machines[0], machines[2]);
+        ExchangeHandshakes(machines[0], machines[1]);
+        ExchangeHandshakes(machines[0], machines[2]);
+        Assert.All(machines, machine => Assert.Equal(BootstrapState.Bootstrapped, machine.State));
+        Assert.Single(machines.Select(machine => machine.Identity.Configuration!.ClusterId).Distinct());
+        Array.ForEach(machines, machine =>
+            machine.OnStorageOpened(machine.CreateIdentityForStart(new IncarnationRecord(7, 1)))
+        );
+        Assert.Null(machines[1].HandleHandshake(machines[2].BeginHandshake(Members[1], default(IncarnationRecord))));
+    }
+
+    [Fact]
+    public void Empty_members_do_not_bootstrap_when_bootstrap_is_disabled()
+    {
+        var machines = Members.Select(member => CreateEmptyMachine(member, bootstrap: false)).ToArray();
+        ExchangeHandshakes(machines[0], machines[1]);
+        ExchangeHandshakes(machines[0], machines[2]);
+        Assert.All(machines, machine => Assert.Equal(BootstrapState.NotBootstrapped, machine.State));
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void Wiped_member_is_rejected_even_with_bootstrap_enabled(int wipedId)
+    {
+        var machines = CreateBootstrappedCluster();
+        var wiped = CreateEmptyMachine(new MemberId(wipedId), bootstrap: true);
+        var other = machines[wipedId == 1 ? 1 : 0];
+        Assert.NotNull(wiped.HandleHandshake(other.BeginHandshake(new MemberId(wipedId))));
+        Assert.Equal(BootstrapState.DataLost, wiped.State);
+        Assert.Equal(other.Identity.Configuration!.ClusterId, wiped.DiscoveredClusterId);
+        Assert.Contains(
+            "not the one",
+            other.HandleHandshake(wiped.BeginHandshake(other.Identity.Member))!.Reason,
+            StringComparison.Ordinal
+        );
+    }
+
+    [Fact]
+    public void Member_that_restarts_during_bootstrap_still_joins()
+    {
+        var machines = Members.Select(member => CreateEmptyMachine(member, bootstrap: true)).ToArray();
+        Assert.Equal(
+            new HandshakeRejection("Member 1 is not part of a formed cluster yet.", IsTransient: true),
+            machines[0].HandleHandshake(machines[1].BeginHandshake(Members[0]))
+        );
+        Assert.Equal(
+            new HandshakeRejection("Member 3 is not part of a formed cluster yet.", IsTransient: true),
+            machines[0].HandleHandshake(machines[2].BeginHandshake(Members[0]))
+        );
+        var restarted = new BootstrapMachine(Members, machines[1].Identity, bootstrap: false, Guid.NewGuid());
+        Assert.True(restarted.HandleHandshake(machines[0].BeginHandshake(Members[1]))!.IsTransient);
+        Assert.Equal(BootstrapState.Bootstrapped, restarted.State);
+    }
+
+    [Fact]
+    public void Rejects_a_member_of_another_cluster_and_reports_both_cluster_ids()
+    {
+        var localCluster = CreateBootstrappedCluster();
+        var otherCluster = CreateBootstrappedCluster();
+        var reason = localCluster[0].HandleHandshake(otherCluster[1].BeginHandshake(Members[0]))!.Reason;
+        Assert.Contains(localCluster[0].Identity.Configuration!.ClusterId.ToString(), reason, StringComparison.Ordinal);
+        Assert.Contains(otherCluster[0].Identity.Configuration!.ClusterId.ToString(), reason, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Rejects_a_misaddressed_handshake_or_an_unknown_sender()
+    {
+        var machines = CreateBootstrappedCluster();
+        Assert.NotNull(machines[0].HandleHandshake(machines[1].BeginHandshake(Members[2])));
+        Assert.NotNull(
+            machines[0].HandleHandshake(new Handshake(new MemberId(9), Members[0], Guid.NewGuid(), Configuration: null))
+        );
+    }
+
+    [Fact]
+    public void Configured_peers_must_include_every_member_of_the_cluster()
+    {
+        var exception = Assert.Throws<MemberInvariantException>(() =>
+            new BootstrapMachine(
+                [Members[0]],
+                CreateBootstrappedCluster()[0].Identity,
+                bootstrap: false,
+                Guid.NewGuid()
+            )
+        );
+        Assert.Contains("1, 2, 3", exception.Message, StringComparison.Ordinal);
+        Assert.Equal(
+            BootstrapState.Bootstrapped,
+            new BootstrapMachine(
+                [.. Members, new MemberId(4)],
+                CreateBootstrappedCluster()[0].Identity,
+                bootstrap: false,
+                Guid.NewGuid()
+            ).State
+        );
+    }
+
+    [Fact]
+    public void New_member_joins_once_the_configuration_has_its_directory_id()
+    {
+        var (existing, newMember) = (
+            CreateBootstrappedCluster()[0],
+            new BootstrapMachine(
+                [new MemberId(4)],
+                CreateEmptyIdentity(new MemberId(4)),
+                bootstrap: false,
+                Guid.NewGuid()
+            )
+        );
+        Assert.Contains(
+            "ordo cluster add",
+            existing.HandleHandshake(newMember.BeginHandshake(Members[0]))!.Reason,
+            StringComparison.Ordinal
+        );
+        newMember.HandleHandshake(existing.BeginHandshake(newMember.Identity.Member));
+        Assert.Equal(
+            (BootstrapState.NotBootstrapped, existing.Identity.Configuration!.ClusterId),
+            (newMember.State, newMember.DiscoveredClusterId)
+        );
+
+        existing.UpdateConfiguration(
+            existing.Identity.Configuration!.WithMember(
+                new MemberEntry(newMember.Identity.Member, newMember.Identity.DirectoryId, IsVoter: false)
+            )
+        );
+        newMember.HandleHandshake(existing.BeginHandshake(newMember.Identity.Member));
+        Assert.Equal(BootstrapState.Bootstrapped, newMember.State);
+    }
+
+    [Fact]
+    public void Replacement_gets_the_next_generation_and_stale_members_learn_of_it()
+    {
+        var machines = CreateBootstrappedCluster();
+        var (configuration, replacement) = (machines[0].Identity.Configuration!, CreateEmptyIdentity(Members[1]));
+        var pendingConfiguration = configuration.WithMember(
+            configuration[2]! with
+            {
+                Id = new MemberId(2, Generation: 1),
+                DirectoryId = Guid.Empty,
+                IsVoter = false,
+            }
+        );
+        machines[0].UpdateConfiguration(pendingConfiguration);
+        var joining = CreateEmptyMachine(Members[1], bootstrap: false);
+        Assert.True(machines[0].HandleHandshake(joining.BeginHandshake(Members[0]))!.ShouldNotifyLeader);
+
+        machines[0]
+            .UpdateConfiguration(
+                pendingConfiguration.WithMember(pendingConfiguration[2]! with { DirectoryId = replacement.DirectoryId })
+            );
+        foreach (var staleMember in new[] { machines[1], machines[2] })
+        {
+            staleMember.HandleHandshake(machines[0].BeginHandshake(staleMember.Identity.Member));
+        }
+
+        Assert.Equal((BootstrapState.Removed, BootstrapState.Bootstrapped), (machines[1].State, machines[2].State)); // The lost directory was found again: too late.
+        Assert.Equal(
+            new MemberId(2, Generation: 1),
+            machines[2].Identity.Configuration!.FindByDirectoryId(replacement.DirectoryId)!.Id
+        );
+        Assert.Contains(
+            "not the one",
+            machines[2].HandleHandshake(machines[1].BeginHandshake(Members[2]))!.Reason,
+            StringComparison.Ordinal
+        );
+    }
+
+    [Fact]
+    public void Corrupt_directory_is_discarded_only_once_its_replacement_is_pending()
+    {
+        var machines = CreateBootstrappedCluster();
+        Array.ForEach(machines, machine =>
+            machine.OnStorageOpened(machine.CreateIdentityForStart(new IncarnationRecord(7, 1)))
+        );
+        var corrupt = machines[1];
+        Assert.True(corrupt.TryRequestReplacement());
+        Assert.True(corrupt.BeginHandshake(Members[0]).IsCorrupt);
+        Assert.True(
+            machines[0]
+                .HandleHandshake(corrupt.BeginHandshake(Members[0], default(IncarnationRecord)))!
+                .ShouldNotifyLeader
+        );
+        Assert.NotNull(corrupt.HandleHandshake(machines[0].BeginHandshake(Members[1], default(IncarnationRecord))));
+        Assert.Equal(BootstrapState.Corrupt, corrupt.State);
+
+        var configuration = machines[0].Identity.Configuration!;
+        var pendingConfiguration = configuration.WithMember(
+            configuration[2]! with
+            {
+                Id = new MemberId(2, Generation: 1),
+                DirectoryId = Guid.Empty,
+                IsVoter = false,
+            }
+        );
+        var late = new BootstrapMachine(Members, corrupt.Identity, bootstrap: false, Guid.NewGuid());
+        late.UpdateConfiguration(
+            pendingConfiguration.WithMember(pendingConfiguration[2]! with { DirectoryId = Guid.NewGuid() })
+        );
+        corrupt.UpdateConfiguration(pendingConfiguration);
+        Assert.Equal((BootstrapState.Replaced, BootstrapState.Removed), (corrupt.State, late.State));
+    }
+
+    [Theory]
+    [InlineData(1, 1, false)]
+    [InlineData(2, 2, false)]
+    [InlineData(3, 3, true)]
+    [InlineData(3, 1, true)] // The last one is a learner.
+    public void Corrupt_member_requests_replacement_only_if_the_others_are_a_quorum(
+        int memberCount,
+        int voterCount,
+        bool requestsReplacement
+    )
+    {
+        var ids = Enumerable.Range(1, memberCount).Select(id => new MemberId(id)).ToList();
+        var last = BootstrapMachine.CreateClusterIdentities(Guid.NewGuid(), ids, Guid.NewGuid, voterCount)[^1];
+        var machine = new BootstrapMachine(ids, last, bootstrap: false, Guid.NewGuid());
+        Assert.Equal(requestsReplacement, machine.TryRequestReplacement());
+        Assert.Equal(requestsReplacement ? BootstrapState.Corrupt : BootstrapState.Bootstrapped, machine.State);
+    }
+
+    [Fact]
+    public void Members_accept_each_other_only_with_the_same_cluster_name()
+    {
+        var machines = Members
+            .Select(member =>
+                StartMachine(
+                    BootstrapMachine.CreateNamedIdentity("one", Members, member),
+                    new IncarnationRecord(Incarnation: 7, RecordNumber: 1)
+                )
+            )
+            .ToArray();
+        Assert.Null(machines[0].HandleHandshake(machines[1].BeginHandshake(Members[0], default(IncarnationRecord))));
+        Assert.Null(machines[2].HandleHandshake(machines[0].BeginHandshake(Members[2], default(IncarnationRecord))));
+
+        Assert.True(machines[2].Identity.Configuration!.IsNamed);
+        Assert.False(CreateBootstrappedCluster()[0].Identity.Configuration!.IsNamed);
+
+        var other = StartMachine(
+            BootstrapMachine.CreateNamedIdentity("two", Members, Members[1]),
+            new IncarnationRecord(Incarnation: 7, RecordNumber: 1)
+        );
+        Assert.Contains(
+            "belongs to cluster",
+            machines[0].HandleHandshake(other.BeginHandshake(Members[0], default(IncarnationRecord)))!.Reason,
+            StringComparison.Ordinal
+        );
+    }
+
+    [Fact]
+    public void Wiped_member_of_a_named_cluster_is_detected_by_missing_incarnations()
+    {
+        var wiped = StartMachine(
+            BootstrapMachine.CreateNamedIdentity("one", Members, Members[0]),
+            new IncarnationRecord(Incarnation: 9, RecordNumber: 1)
+        );
+        Assert.NotNull(ReceiveLastSeenIncarnation(wiped, new IncarnationRecord(7, 1)));
+        Assert.Equal(BootstrapState.RolledBack, wiped.State);
+    }
+
+    [Fact]
+    public void Single_member_bootstraps_immediately() =>
+        Assert.Equal(
+            BootstrapState.Bootstrapped,
+            new BootstrapMachine([Members[0]], CreateEmptyIdentity(Members[0]), bootstrap: true, Guid.NewGuid()).State
+        );
+
+    [Fact]
+    public void Directory_that_lacks_a_record_seen_by_a_peer_is_rolled_back()
+    {
+        var before = CreateBootstrappedCluster()[0];
+        before.OnStorageOpened(before.CreateIdentityForStart(new IncarnationRecord(Incarnation: 7, RecordNumber: 1)));
+        var copy = before.Identity;
+        var original = StartMachine(copy, new IncarnationRecord(Incarnation: 8, RecordNumber: 5));
+        original.FlushedRecord = 20;
+        Assert.Null(ReceiveLastSeenIncarnation(original, new IncarnationRecord(7, 4)));
+        Assert.Null(ReceiveLastSeenIncarnation(original, new IncarnationRecord(8, 20)));
+        Assert.Null(ReceiveLastSeenIncarnation(original, default));
+
+        Assert.Equal(
+            BootstrapState.RolledBack,
+            GetStateAfterHandshake(copy, new IncarnationRecord(9, 5), new IncarnationRecord(8, 5))
+        ); // Another start has used it.
+        Assert.Equal(
+            BootstrapState.RolledBack,
+            GetStateAfterHandshake(copy, new IncarnationRecord(9, 5), new IncarnationRecord(7, 5))
+        ); // It was copied while the member ran.
+        Assert.Equal(
+            BootstrapState.RolledBack,
+            GetStateAfterHandshake(copy, new IncarnationRecord(9, 500), new IncarnationRecord(8, 20))
+        ); // It has written more than it forgot.
+        Assert.Equal(
+            BootstrapState.Bootstrapped,
+            GetStateAfterHandshake(copy, new IncarnationRecord(9, 5), new IncarnationRecord(7, 4))
+        );
+    }
+
+    [Fact]
+    public void Rolled_back_state_survives_a_restart_and_peers_reject_the_member()
+    {
+        var machines = CreateBootstrappedCluster();
+        Array.ForEach(machines, machine =>
+            machine.OnStorageOpened(machine.CreateIdentityForStart(new IncarnationRecord(7, 1)))
+        );
+        Assert.Contains(
+            "older copy",
+            ReceiveLastSeenIncarnation(machines[0], new IncarnationRecord(8, 1))!.Reason,
+            StringComparison.Ordinal
+        );
+        var restarted = new BootstrapMachine(Members, machines[0].Identity, bootstrap: true, Guid.NewGuid());
+        Assert.Equal(BootstrapState.RolledBack, restarted.State);
+        Assert.Contains(
+            "older copy",
+            machines[1].HandleHandshake(restarted.BeginHandshake(Members[1]))!.Reason,
+            StringComparison.Ordinal
+        );
+    }
+
+    [Fact]
+    public void Handshake_fails_transiently_until_both_members_have_opened_their_logs()
+    {
+        var machines = CreateBootstrappedCluster();
+        Assert.True(
+            machines[0].HandleHandshake(machines[1].BeginHandshake(Members[0], default(IncarnationRecord)))!.IsTransient
+        );
+        machines[0].OnStorageOpened(machines[0].CreateIdentityForStart(new IncarnationRecord(7, 1)));
+        Assert.True(machines[0].HandleHandshake(machines[1].BeginHandshake(Members[0]))!.IsTransient);
+        Assert.Null(machines[0].HandleHandshake(machines[1].BeginHandshake(Members[0], default(IncarnationRecord))));
+    }
+
+    private static BootstrapState GetStateAfterHandshake(
+        DirectoryIdentity identity,
+        IncarnationRecord incarnation,
+        IncarnationRecord lastSeen
+    )
+    {
+        var machine = StartMachine(identity, incarnation);
+        ReceiveLastSeenIncarnation(machine, lastSeen);
+        return machine.State;
+    }
+
+    private static BootstrapMachine StartMachine(DirectoryIdentity identity, IncarnationRecord incarnation)
+    {
+        var machine = new BootstrapMachine(Members, identity, bootstrap: false, Guid.NewGuid());
+        machine.OnStorageOpened(machine.CreateIdentityForStart(incarnation));
+        return machine;
+    }
+
+    private static HandshakeRejection? ReceiveLastSeenIncarnation(
+        BootstrapMachine machine,
+        IncarnationRecord lastSeen
+    ) =>
+        machine.HandleHandshake(
+            new Handshake(
+                Members[1],
+                Members[0],
+                machine.Identity.Configuration![2]!.DirectoryId,
+                machine.Identity.Configuration,
+                lastSeen
+            )
+        );
+
+    private static BootstrapMachine[] CreateBootstrappedCluster() =>
+        [
+            .. BootstrapMachine
+                .CreateClusterIdentities(Guid.NewGuid(), Members, Guid.NewGuid)
+                .Select(identity => new BootstrapMachine(Members, identity, bootstrap: false, Guid.NewGuid())),
+        ];
+
+    private static BootstrapMachine CreateEmptyMachine(MemberId member, bool bootstrap) =>
+        new(Members, CreateEmptyIdentity(member), bootstrap, Guid.NewGuid());
+
+    private static DirectoryIdentity CreateEmptyIdentity(MemberId member) =>
+        new(member, Guid.NewGuid(), Configuration: null);
+
+    private static void ExchangeHandshakes(BootstrapMachine first, BootstrapMachine second)
+    {
+        var handshake = first.BeginHandshake(second.Identity.Member);
+        first.HandleHandshake(second.BeginHandshake(first.Identity.Member));
+        second.HandleHandshake(handshake);
+    }
+}

@@ -1,0 +1,68 @@
+using Ordo.Primitives;
+using Ordo.StateMachine;
+using Ordo.Storage;
+
+namespace Ordo.Replication.Tests;
+
+/// <summary>
+/// What goes bad on the disk of a running member is written anew: nobody but its next start would have noticed.
+/// </summary>
+public sealed class CorruptionRepairTests
+{
+    private readonly Dictionary<MemberId, MemoryDisk> _disks = Enumerable
+        .Range(1, 3)
+        .ToDictionary(id => new MemberId(id), _ => new MemoryDisk());
+    private readonly ThreeMemberCluster _cluster;
+
+    public CorruptionRepairTests()
+    {
+        _cluster = new ThreeMemberCluster(Guid.NewGuid(), _disks, TimeSpan.Zero);
+        _cluster.RunUntil(() => !_cluster.Leader.IsNone);
+        AllocateIds(count: 40);
+    }
+
+    [Fact]
+    public void Corrupt_log_segment_is_replaced_by_a_snapshot_while_idle()
+    {
+        var (follower, disk) = (_cluster.Follower, _disks[_cluster.Follower]);
+        var (segment, term) = (
+            disk.ListFiles().First(name => name.StartsWith("wal-", StringComparison.Ordinal)),
+            _cluster[follower].Raft.Term
+        );
+        disk.FlipBits(segment, 300, 1);
+        _cluster.RunUntil(() => !disk.ListFiles().Contains(segment));
+        Assert.Contains(disk.ListFiles(), IsSnapshot);
+
+        _cluster.Kill(follower);
+        _cluster.Start(follower);
+        Assert.Equal((term, 40UL), (_cluster[follower].Raft.Term, _cluster[follower].State.Position));
+    }
+
+    [Fact]
+    public void Corrupt_snapshot_is_rewritten_and_sent_to_the_lagging_follower()
+    {
+        var (leader, laggingFollower) = (_cluster.Leader, _cluster.Follower);
+        _cluster.IsolatedMembers.Add(laggingFollower);
+        AllocateIds(count: 40);
+        _cluster.Post(leader, new CorruptionInput("A reason to write one."));
+        _cluster.RunUntil(() => _cluster[leader].Raft.BaseIndex > _cluster[laggingFollower].Raft.LastIndex);
+
+        var snapshot = _disks[leader].ListFiles().Single(IsSnapshot);
+        _disks[leader].FlipBits(snapshot, 100, 1);
+        _cluster.IsolatedMembers.Clear();
+        _cluster.RunUntil(() => _cluster[laggingFollower].State.Position == _cluster[leader].State.Position);
+    }
+
+    private void AllocateIds(int count)
+    {
+        for (; count > 0; count--)
+        {
+            var callback = _cluster.Submit(_cluster.Leader, new NextIdsCommand("orders"));
+            _cluster.RunUntil(() => callback.Result is not null);
+        }
+
+        _cluster.RunFor(1100); // Everybody has heard of it, and told so.
+    }
+
+    private static bool IsSnapshot(string name) => name.StartsWith("snapshot-", StringComparison.Ordinal);
+}

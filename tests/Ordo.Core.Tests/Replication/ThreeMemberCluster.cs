@@ -1,0 +1,252 @@
+using Ordo.Primitives;
+using Ordo.Raft;
+using Ordo.Replication.Wire;
+using Ordo.StateMachine;
+using Ordo.Storage;
+
+namespace Ordo.Replication.Tests;
+
+/// <summary>What became of one command or read of a test.</summary>
+internal sealed class RecordingCallback : ICommandCallback, IReadCallback
+{
+    public CommandResult? Result { get; private set; }
+
+    public Failure? Failure { get; private set; }
+
+    public ulong? ReadPosition { get; private set; }
+
+    public void OnCompleted(in CommandResult result) => Result = result;
+
+    public void OnFailed(in Failure failure) => Failure = failure;
+
+    public void Run(OrdoState state) => ReadPosition = state.Position;
+}
+
+/// <summary>
+/// Three members on disks in memory that exchange messages at once, for tests of single rules; whole histories under
+/// faults belong to the simulator.
+/// </summary>
+internal sealed class ThreeMemberCluster
+{
+    /// <summary>What the right wall clocks show at instant 0, in Unix milliseconds.</summary>
+    public const long StartUnixMs = 1_790_812_800_000;
+
+    private static readonly MemberId[] MemberIds = [new(1), new(2), new(3)];
+
+    private readonly Guid _clusterId;
+    private readonly IReadOnlyDictionary<MemberId, MemoryDisk> _disks;
+    private readonly Dictionary<MemberId, (Member Member, MemberStorage Storage, SnapshotJobs Snapshots)> _running = [];
+    private readonly long _snapshotIntervalBytes;
+    private readonly Dictionary<MemberId, List<MemberInput>> _inputs = MemberIds.ToDictionary(
+        id => id,
+        _ => new List<MemberInput>()
+    );
+
+    public ThreeMemberCluster(long snapshotIntervalBytes = 16 * 1024 * 1024)
+        : this(
+            Guid.NewGuid(),
+            MemberIds.ToDictionary(id => id, _ => new MemoryDisk()),
+            TimeSpan.Zero,
+            snapshotIntervalBytes
+        ) { }
+
+    /// <summary>Members over directories of a cluster, whose clocks are all off.</summary>
+    public ThreeMemberCluster(
+        Guid clusterId,
+        IReadOnlyDictionary<MemberId, MemoryDisk> disks,
+        TimeSpan clockSkew,
+        long snapshotIntervalBytes = 16 * 1024 * 1024
+    )
+    {
+        _clusterId = clusterId;
+        Configuration = ClusterConfiguration.CreateInitial(
+            clusterId,
+            MemberIds.ToDictionary(id => id, _ => Guid.NewGuid())
+        );
+        _disks = disks;
+        _snapshotIntervalBytes = snapshotIntervalBytes;
+        ClockSkews = MemberIds.ToDictionary(id => id, _ => clockSkew);
+        foreach (var id in MemberIds)
+        {
+            Start(id);
+        }
+    }
+
+    public long NowMicroseconds { get; private set; } = 1_000_000;
+
+    /// <summary>Members whose messages are lost, both ways.</summary>
+    public HashSet<MemberId> IsolatedMembers { get; } = [];
+
+    /// <summary>Members whose flushes do not end.</summary>
+    public HashSet<MemberId> MembersWithStalledDisk { get; } = [];
+
+    /// <summary>Which messages stay on their way: they are kept in <see cref="InterceptedMessages"/>.</summary>
+    public Predicate<PeerMessage> ShouldIntercept { get; set; } = _ => false;
+
+    /// <summary>The capacity with which a member starts next, where it is not the default.</summary>
+    public Dictionary<MemberId, Quotas> Capacities { get; } = [];
+
+    /// <summary>How many snapshots all members together have taken.</summary>
+    public int SnapshotCount { get; private set; }
+
+    public List<PeerMessage> InterceptedMessages { get; } = [];
+
+    public Member this[MemberId id] => _running[id].Member;
+
+    public MemberId Leader =>
+        _running.Keys.FirstOrDefault(id =>
+            !IsolatedMembers.Contains(id) && _running[id].Member.Raft.Role == RaftRole.Leader
+        );
+
+    public MemberId Follower =>
+        _running.Keys.First(id => !IsolatedMembers.Contains(id) && _running[id].Member.Raft.Role == RaftRole.Follower);
+
+    public ClusterConfiguration Configuration { get; }
+
+    public void Start(MemberId id)
+    {
+        var storage = MemberStorage.Open(_disks[id], new StorageIdentity(_clusterId, id), new WalOptions(), random: 0);
+        while (!storage.PreallocateSpareSegment()) { }
+
+        var options = new MemberOptions
+        {
+            InitialConfiguration = Configuration,
+            Raft = new RaftOptions
+            {
+                Self = id,
+                Voters = MemberIds,
+                ElectionTimeoutMin = TimeSpan.FromMilliseconds(300),
+                ElectionTimeoutMax = TimeSpan.FromMilliseconds(600),
+                HeartbeatInterval = TimeSpan.FromMilliseconds(50),
+            },
+            SnapshotIntervalBytes = _snapshotIntervalBytes,
+            SnapshotCatchUpEntries = 10,
+            Capacity = Capacities.GetValueOrDefault(id, Quotas.Default),
+        };
+        _running[id] = (
+            new Member(options, storage.RecoveredState, (ulong)id.Value, GetStepTime(id)),
+            storage,
+            new SnapshotJobs(storage, storage.ReleaseUpTo, _inputs[id].Add)
+        );
+    }
+
+    /// <summary>How far the wall clock of a member is off.</summary>
+    public Dictionary<MemberId, TimeSpan> ClockSkews { get; }
+
+    private StepTime GetStepTime(MemberId id) =>
+        new(
+            new Instant(NowMicroseconds),
+            StartUnixMs + (NowMicroseconds / 1000) + (long)ClockSkews.GetValueOrDefault(id).TotalMilliseconds
+        );
+
+    public void Kill(MemberId id)
+    {
+        _running.Remove(id);
+        _inputs[id].Clear();
+        _disks[id].SimulatePowerLoss(new SeededRandom(1));
+    }
+
+    public RecordingCallback Submit(
+        MemberId id,
+        Command command,
+        SessionRequestId? session = null,
+        int deadlineMs = 5000,
+        Principal? principal = null
+    )
+    {
+        var callback = new RecordingCallback();
+        _inputs[id]
+            .Add(
+                new SubmitInput(
+                    callback,
+                    command,
+                    session,
+                    new Instant(NowMicroseconds) + TimeSpan.FromMilliseconds(deadlineMs),
+                    principal ?? Principal.System
+                )
+            );
+        return callback;
+    }
+
+    public RecordingCallback Read(MemberId id, bool local, int deadlineMs = 5000)
+    {
+        var callback = new RecordingCallback();
+        _inputs[id]
+            .Add(new ReadInput(callback, local, new Instant(NowMicroseconds) + TimeSpan.FromMilliseconds(deadlineMs)));
+        return callback;
+    }
+
+    public void Post(MemberId id, MemberInput input) => _inputs[id].Add(input);
+
+    public void RunUntil(Func<bool> condition, int timeoutMs = 20_000)
+    {
+        for (var end = NowMicroseconds + (timeoutMs * 1000L); NowMicroseconds < end; NowMicroseconds += 1000)
+        {
+            foreach (var id in MemberIds)
+            {
+                Step(id);
+            }
+
+            if (condition())
+            {
+                return;
+            }
+        }
+
+        Assert.Fail($"It did not happen within {timeoutMs} simulated milliseconds.");
+    }
+
+    public void RunFor(int milliseconds)
+    {
+        var end = NowMicroseconds + (milliseconds * 1000L);
+        RunUntil(() => NowMicroseconds >= end, milliseconds + 1000);
+    }
+
+    private void Step(MemberId id)
+    {
+        if (!_running.TryGetValue(id, out var running))
+        {
+            return;
+        }
+
+        var inputs = _inputs[id].ToArray();
+        _inputs[id].Clear();
+        var effects = running.Member.Step(GetStepTime(id), inputs);
+        running.Member.EndStep();
+        SnapshotCount += effects.SnapshotToSave is null ? 0 : 1;
+        PersistRecord(id, running.Storage, effects);
+        foreach (var job in running.Snapshots.GetReadJobs(effects).Concat(running.Snapshots.GetWriteJobs(effects)))
+        {
+            job();
+        }
+
+        foreach (var (to, message) in effects.Messages)
+        {
+            if (ShouldIntercept(message))
+            {
+                InterceptedMessages.Add(message);
+            }
+            else if (!IsolatedMembers.Contains(id) && !IsolatedMembers.Contains(to) && _running.ContainsKey(to))
+            {
+                var writer = new ByteWriter();
+                MessageCodec.Write(writer, message);
+                _inputs[to].Add(new PeerMessageInput(id, MessageCodec.TryRead(writer.ToArray())!));
+            }
+        }
+
+        effects.Results.ForEach(completion => completion.Callback.OnCompleted(completion.Result));
+        effects.CommandFailures.ForEach(completion => completion.Callback.OnFailed(completion.Failure));
+        effects.Reads.ForEach(callback => callback.Run(running.Member.State));
+        effects.ReadFailures.ForEach(completion => completion.Callback.OnFailed(completion.Failure));
+    }
+
+    private void PersistRecord(MemberId id, MemberStorage storage, MemberEffects effects)
+    {
+        if (effects.RecordToPersist is { } record && !MembersWithStalledDisk.Contains(id))
+        {
+            Assert.True(storage.TryWrite(record));
+            storage.Flush();
+            _inputs[id].Add(new PersistedInput(record.Batch.PersistId, storage.FlushedRecord, storage.HasFreeSpace));
+        }
+    }
+}

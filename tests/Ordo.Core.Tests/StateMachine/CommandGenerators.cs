@@ -1,0 +1,209 @@
+using FsCheck;
+using FsCheck.Fluent;
+using Ordo.Primitives;
+
+namespace Ordo.StateMachine.Tests;
+
+/// <summary>Random commands within their limits, and random damage.</summary>
+internal static class CommandGenerators
+{
+    private const string NameCharacters = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789._:-";
+
+    /// <summary>For FsCheck: a seed decides about the whole command.</summary>
+    public static Gen<CommandEnvelope> Envelopes { get; } =
+        Gen.Choose(0, int.MaxValue).Select(seed => NextEnvelope(new SeededRandom((ulong)seed)));
+
+    public static CommandEnvelope NextEnvelope(SeededRandom random)
+    {
+        var origin = new Origin(
+            new MemberId((int)random.NextInRange(1, MemberId.MaxValue)),
+            NextPositiveNumber(random),
+            NextPositiveNumber(random)
+        );
+        var lowestPending = NextPositiveNumber(random);
+        SessionRequestId? session = random.NextBool(0.5)
+            ? new SessionRequestId(NextPositiveNumber(random), lowestPending + (ulong)random.Next(2000), lowestPending)
+            : null;
+        var command = NextCommand(random);
+        var wallClockMs =
+            command.RequiredFeatureLevel > FeatureLevel.Initial ? random.NextInRange(0, CommandCodec.MaxTimeMs) : 0;
+        var kind = (PrincipalKind)random.Next(4);
+        var principal = new Principal(kind, kind >= PrincipalKind.Token ? NextPositiveNumber(random) : 0);
+        var timeMs = random.NextInRange(0, CommandCodec.MaxTimeMs);
+        return new CommandEnvelope(origin, timeMs, session, command, wallClockMs, principal);
+    }
+
+    /// <summary>Some bytes changed, cut or added; sometimes none.</summary>
+    public static byte[] Corrupt(SeededRandom random, byte[] bytes)
+    {
+        var corrupted = bytes.ToList();
+        for (var mutations = random.Next(4); mutations > 0; mutations--)
+        {
+            var index = random.Next(corrupted.Count + 1);
+            switch (random.Next(4))
+            {
+                case 0:
+                    corrupted.Insert(index, (byte)random.NextUInt64());
+                    break;
+                case 1 when index < corrupted.Count:
+                    corrupted.RemoveAt(index);
+                    break;
+                case 2 when index < corrupted.Count:
+                    corrupted.RemoveRange(index, corrupted.Count - index);
+                    break;
+                default:
+                    if (index < corrupted.Count)
+                    {
+                        corrupted[index] ^= (byte)(1 << random.Next(8));
+                    }
+
+                    break;
+            }
+        }
+
+        return [.. corrupted];
+    }
+
+    private static Command NextCommand(SeededRandom random) =>
+        random.Next(24) switch
+        {
+            0 => new NextIdsCommand(
+                NextName(random),
+                (int)random.NextInRange(1, SequenceRules.MaxCount),
+                random.NextBool(0.5),
+                random.NextBool(0.5) ? NextKey(random) : null
+            ),
+            1 => new CreateSequenceCommand(
+                NextName(random),
+                (long)(random.NextUInt64() >> (1 + random.Next(63))),
+                random.NextInRange(1, SequenceRules.MaxStep),
+                random.NextBool(0.5)
+                    ? random.NextInRange(IdempotencyKeyRules.MinRetentionMs, IdempotencyKeyRules.MaxRetentionMs)
+                    : null
+            ),
+            2 => new RemoveSequenceCommand(NextName(random)),
+            3 => new SetKeyRetentionCommand(
+                NextName(random),
+                random.NextInRange(IdempotencyKeyRules.MinRetentionMs, IdempotencyKeyRules.MaxRetentionMs)
+            ),
+            4 => new OpenSessionCommand(),
+            5 => new CloseSessionCommand(NextPositiveNumber(random)),
+            6 => new RaiseFeatureLevelCommand(FeatureLevel.MaxSupported),
+            7 => new SetTopicCommand(
+                NextName(random),
+                new TopicRetention(
+                    NextOffset(random),
+                    NextOffset(random),
+                    random.NextInRange(0, CommandCodec.MaxTimeMs),
+                    random.NextBool(0.5)
+                ),
+                random.NextBool(0.5)
+            ),
+            8 => new RemoveTopicCommand(NextName(random)),
+            9 => new SetConsumerOffsetCommand(
+                NextName(random),
+                NextName(random),
+                random.NextBool(0.2) ? 0 : NextOffset(random),
+                random.NextBool(0.5)
+            ),
+            10 => new SkipMessageCommand(NextName(random), NextOffset(random)),
+            11 => new CheckpointPartCommand(
+                NextName(random),
+                random.NextUInt64(),
+                random.Next(int.MaxValue),
+                NextBytes(random)
+            ),
+            12 => new SealCheckpointCommand(
+                NextName(random),
+                random.NextUInt64(),
+                1 + random.Next(int.MaxValue),
+                NextOffset(random)
+            ),
+            13 => new SetAccessCommand(
+                NextName(random),
+                random.NextBool(0.5)
+                    ? default
+                    : Enumerable.Range(0, AccessUser.TokenHashBytes).Select(_ => (byte)random.NextUInt64()).ToArray(),
+                [
+                    .. Enumerable
+                        .Range(0, random.Next(4))
+                        .Select(_ => new AccessRule(
+                            (Permission)(1 + random.Next(3)),
+                            random.NextBool(0.3) ? "" : NextName(random)
+                        )),
+                ],
+                random.NextBool(0.2)
+            ),
+            14 when random.NextBool(0.3) => new ReleaseFenceCommand(random.NextBool(0.5) ? "" : NextName(random))
+            {
+                AllowNew = true,
+            },
+            14 => new ReleaseFenceCommand(
+                random.NextBool(0.2) ? "" : NextName(random),
+                SkipCount: random.NextBool(0.5) ? 0 : NextOffset(random)
+            ),
+            15 => new ReleaseFenceCommand(NextName(random))
+            {
+                LastUsedNumbers = [.. Enumerable.Range(0, 1 + random.Next(3)).Select(_ => NextKey(random))],
+            },
+            16 => new CreateRegisterCommand(
+                NextName(random),
+                "№ {yyyy}-{id:000}",
+                new PeriodRule(PeriodKind.Year, random.NextBool(0.5) ? 101 : 701),
+                random.NextBool(0.5),
+                NextOffset(random) - 1,
+                random.NextBool(0.5)
+                    ? random.NextInRange(IdempotencyKeyRules.MinRetentionMs, IdempotencyKeyRules.MaxRetentionMs)
+                    : null,
+                random.NextBool(0.5)
+                    ? null
+                    : new Dictionary<string, long> { ["2026"] = NextOffset(random), ["2027"] = 0 }
+            ),
+            17 => new SetFormatCommand(NextName(random), $"{NextName(random)[..1]}{{yy}}{{id}}"),
+            18 => new IssueNumbersCommand(
+                NextName(random),
+                PeriodRule.MinDate.AddDays(random.Next(36_000)),
+                1 + random.Next(RegisterCommand.MaxCount),
+                random.NextBool(0.5) ? NextKey(random) : null
+            ),
+            19 => new VoidNumberCommand(NextName(random), NextKey(random), "Papierstau, 2. Versuch: ©"),
+            20 => new ClosePeriodCommand(NextName(random), "2026", random.NextBool(0.5)),
+            21 => new ArchiveNumbersCommand(NextName(random), random.NextBool(0.5) ? "" : "2026", random.NextUInt64()),
+            22 => new SetQuotasCommand(
+                new Quotas(random.NextInRange(0, 1L << 40), random.NextInRange(0, 1L << 40)),
+                random.NextBool(0.5)
+            ),
+            _ => new PublishCommand(
+                NextName(random),
+                [
+                    .. Enumerable
+                        .Range(0, 1 + random.Next(5))
+                        .Select(_ => new MessageContent(
+                            NextBytes(random),
+                            random.NextBool(0.5) ? "" : NextKey(random)
+                        )),
+                ],
+                random.NextBool(0.5),
+                random.NextBool(0.5) ? NextKey(random) : null
+            ),
+        };
+
+    private static long NextOffset(SeededRandom random) => (long)Math.Min(NextPositiveNumber(random), long.MaxValue);
+
+    private static byte[] NextBytes(SeededRandom random) =>
+        [.. Enumerable.Range(0, random.Next(20)).Select(_ => (byte)random.NextUInt64())];
+
+    /// <summary>1 and above, of any length.</summary>
+    private static ulong NextPositiveNumber(SeededRandom random) => (random.NextUInt64() >> (1 + random.Next(63))) + 1;
+
+    private static string NextName(SeededRandom random) =>
+        NextText(random, SequenceName.MaxLength, () => NameCharacters[random.Next(NameCharacters.Length)]);
+
+    private static string NextKey(SeededRandom random) =>
+        NextText(random, IdempotencyKeyRules.MaxLength, () => (char)random.NextInRange('!', '~'));
+
+    private static string NextText(SeededRandom random, int maxLength, Func<char> nextCharacter) =>
+        string.Concat(
+            Enumerable.Range(0, random.NextBool(0.1) ? maxLength : 1 + random.Next(20)).Select(_ => nextCharacter())
+        );
+}

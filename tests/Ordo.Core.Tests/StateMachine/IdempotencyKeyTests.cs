@@ -1,0 +1,198 @@
+namespace Ordo.StateMachine.Tests;
+
+public sealed class IdempotencyKeyTests
+{
+    private static readonly StateLimits SmallLimits = new() { MaxIdempotencyKeys = 5, MaxKeysExpiredPerCommand = 2 };
+
+    private readonly StateDriver _driver = new();
+
+    [Fact]
+    public void Retry_with_the_same_key_returns_the_stored_result()
+    {
+        var first = _driver.NextIds(count: 3, key: "k");
+        _driver.NextIds();
+        _driver.TimeMs += StateDriver.HourMs;
+
+        var retry = _driver.NextIds(count: 3, key: "k");
+
+        Assert.Equal((1, 3, false), (first.FirstValue, first.LastValue, first.IsReplayed));
+        Assert.Equal(first with { IsReplayedByKey = true }, retry);
+        Assert.Equal(4, _driver.GetSequence().LastId);
+    }
+
+    [Fact]
+    public void Rejects_a_different_request_with_the_same_key()
+    {
+        var first = _driver.NextIds(count: 3, key: "k");
+        var otherCount = _driver.NextIds(count: 4, key: "k");
+        var otherCreate = _driver.NextIds(count: 3, create: false, key: "k");
+
+        Assert.Equal(
+            (CommandStatus.IdempotencyKeyReused, first.KeyExpiresAtMs),
+            (otherCount.Status, otherCount.KeyExpiresAtMs)
+        );
+        Assert.Equal(CommandStatus.IdempotencyKeyReused, otherCreate.Status);
+        Assert.Equal(3, _driver.GetSequence().LastId);
+    }
+
+    [Fact]
+    public void Key_is_scoped_to_its_sequence()
+    {
+        _driver.NextIds("a", key: "k");
+        Assert.Equal(
+            (1, false),
+            (_driver.NextIds("b", key: "k").FirstValue, _driver.NextIds("c", key: "k").IsReplayed)
+        );
+        Assert.Equal(3, _driver.State.IdempotencyKeyCount);
+    }
+
+    [Fact]
+    public void Key_expires_after_exactly_7_days_of_log_time()
+    {
+        var expiresAtMs = _driver.NextIds(key: "k").KeyExpiresAtMs;
+        Assert.Equal(_driver.TimeMs + (7 * StateDriver.DayMs), expiresAtMs);
+
+        _driver.TimeMs = expiresAtMs - 1;
+        Assert.True(_driver.NextIds(key: "k").IsReplayed);
+        Assert.True(_driver.State.Sequences.TryGetKey("a", "k", _driver.State.TimeMs, out _));
+
+        _driver.TimeMs = expiresAtMs;
+        Assert.Equal((2, false), (_driver.NextIds(key: "k").FirstValue, _driver.NextIds().IsReplayed));
+    }
+
+    [Fact]
+    public void Sequence_can_set_its_own_key_retention()
+    {
+        _driver.Apply(new CreateSequenceCommand("a", KeyRetentionMs: 1000));
+        _driver.NextIds(key: "k");
+        _driver.TimeMs += 999;
+        Assert.True(_driver.NextIds(key: "k").IsReplayed);
+        _driver.TimeMs += 1;
+        Assert.False(_driver.NextIds(key: "k").IsReplayed);
+    }
+
+    [Fact]
+    public void Changed_retention_applies_only_to_new_keys()
+    {
+        var earlierExpiryMs = _driver.NextIds(key: "before").KeyExpiresAtMs;
+        var result = _driver.Apply(new SetKeyRetentionCommand("a", 30 * StateDriver.DayMs));
+        var laterExpiryMs = _driver.NextIds(key: "after").KeyExpiresAtMs;
+
+        Assert.Equal(
+            (CommandStatus.Ok, 1, 1, 1, 30 * StateDriver.DayMs),
+            (result.Status, result.SequenceStart, result.Step, result.LastValue, result.KeyRetentionMs)
+        );
+        Assert.Equal(
+            (_driver.TimeMs + (7 * StateDriver.DayMs), _driver.TimeMs + (30 * StateDriver.DayMs)),
+            (earlierExpiryMs, laterExpiryMs)
+        );
+        Assert.Equal(30 * StateDriver.DayMs, _driver.GetSequence().KeyRetentionMs);
+        Assert.Equal(CommandStatus.NotFound, _driver.Apply(new SetKeyRetentionCommand("b", 1000)).Status);
+    }
+
+    [Fact]
+    public void Keys_expire_in_creation_order_after_retention_is_shortened()
+    {
+        var earlierExpiryMs = _driver.NextIds(key: "before").KeyExpiresAtMs;
+        _driver.Apply(new SetKeyRetentionCommand("a", 1000));
+        _driver.TimeMs += 10;
+        Assert.Equal(earlierExpiryMs, _driver.NextIds(key: "after").KeyExpiresAtMs);
+        Assert.Equal(_driver.State.Hash, SnapshotHelpers.Load(_driver.State.ToSnapshotBytes()).Hash);
+
+        _driver.TimeMs = earlierExpiryMs - 1;
+        Assert.True(_driver.NextIds(key: "after").IsReplayed);
+        _driver.TimeMs = earlierExpiryMs;
+        Assert.Equal(earlierExpiryMs + 1000, _driver.NextIds(key: "later").KeyExpiresAtMs);
+        Assert.Equal(1, _driver.State.IdempotencyKeyCount);
+    }
+
+    [Fact]
+    public void Result_of_a_key_can_be_read_until_it_expires()
+    {
+        _driver.Apply(new CreateSequenceCommand("a", Start: 10, Step: 5));
+        var expiresAtMs = _driver.NextIds(count: 3, key: "k").KeyExpiresAtMs;
+
+        Assert.True(_driver.State.Sequences.TryGetKey("a", "k", _driver.State.TimeMs, out var info));
+        Assert.Equal(new IdempotencyKeyInfo(10, 20, 5, expiresAtMs), info);
+        Assert.False(_driver.State.Sequences.TryGetKey("a", "other", _driver.State.TimeMs, out _));
+        Assert.False(_driver.State.Sequences.TryGetKey("b", "k", _driver.State.TimeMs, out _));
+        Assert.False(_driver.State.Sequences.TryGetKey("a", "no key", _driver.State.TimeMs, out _));
+
+        _driver.TimeMs = expiresAtMs;
+        _driver.NextIds("b");
+        Assert.False(_driver.State.Sequences.TryGetKey("a", "k", _driver.State.TimeMs, out _));
+    }
+
+    [Fact]
+    public void Removing_a_sequence_removes_its_keys()
+    {
+        _driver.NextIds(key: "k");
+        _driver.NextIds(key: "l");
+        _driver.NextIds("b", key: "k");
+        _driver.Apply(new RemoveSequenceCommand("a"));
+        _driver.Apply(new CreateSequenceCommand("a"));
+
+        Assert.Equal(1, _driver.State.IdempotencyKeyCount);
+        Assert.Equal((1, false), (_driver.NextIds(key: "k").FirstValue, _driver.NextIds("c").IsReplayed));
+    }
+
+    [Fact]
+    public void Failed_request_does_not_consume_its_key()
+    {
+        Assert.Equal(CommandStatus.NotFound, _driver.NextIds(create: false, key: "k").Status);
+        _driver.Apply(new CreateSequenceCommand("a", Start: long.MaxValue));
+        Assert.Equal(CommandStatus.SequenceExhausted, _driver.NextIds(count: 2, key: "k").Status);
+        Assert.Equal(0, _driver.State.IdempotencyKeyCount);
+        Assert.Equal(
+            (long.MaxValue, false),
+            (_driver.NextIds(key: "k").FirstValue, _driver.NextIds(key: "l").IsReplayed)
+        );
+    }
+
+    [Fact]
+    public void Full_table_rejects_new_keys_and_keeps_existing_ones()
+    {
+        var driver = CreateDriverWithFullKeyTable();
+        Assert.Equal(CommandStatus.KeyQuotaExceeded, driver.NextIds(key: "new").Status);
+        Assert.Equal(CommandStatus.KeyQuotaExceeded, driver.NextIds("b", key: "new").Status);
+        Assert.False(driver.State.Sequences.TryGet("b", out _));
+        Assert.Equal(CommandStatus.NotFound, driver.NextIds("b", create: false, key: "new").Status);
+        Assert.True(driver.NextIds(key: "k0").IsReplayed);
+        Assert.Equal(CommandStatus.Ok, driver.NextIds().Status);
+    }
+
+    [Fact]
+    public void Full_table_accepts_new_keys_once_a_key_expires()
+    {
+        var driver = CreateDriverWithFullKeyTable();
+        driver.TimeMs += 7 * StateDriver.DayMs;
+        Assert.Equal(CommandStatus.Ok, driver.NextIds(key: "new").Status);
+    }
+
+    [Fact]
+    public void Expired_keys_are_swept_incrementally_but_reusable_at_once()
+    {
+        var driver = CreateDriverWithFullKeyTable();
+        driver.TimeMs += 7 * StateDriver.DayMs;
+
+        Assert.False(driver.NextIds(key: "k4").IsReplayed);
+        Assert.Equal(5 - 2 + 1, driver.State.IdempotencyKeyCount);
+        Assert.False(driver.State.Sequences.TryGetKey("a", "k3", driver.State.TimeMs, out _));
+
+        driver.NextIds();
+        driver.NextIds();
+        Assert.Equal(1, driver.State.IdempotencyKeyCount);
+        Assert.True(driver.NextIds(key: "k4").IsReplayed);
+    }
+
+    private static StateDriver CreateDriverWithFullKeyTable()
+    {
+        var driver = new StateDriver(SmallLimits);
+        for (var i = 0; i < SmallLimits.MaxIdempotencyKeys; i++)
+        {
+            driver.NextIds(key: "k" + i);
+        }
+
+        return driver;
+    }
+}

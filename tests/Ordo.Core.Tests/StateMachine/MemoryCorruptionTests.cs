@@ -1,0 +1,161 @@
+using Ordo.Primitives;
+
+namespace Ordo.StateMachine.Tests;
+
+/// <summary>PROMISES 3: one flipped bit in one member's memory is caught within one snapshot.</summary>
+public sealed class MemoryCorruptionTests
+{
+    [Fact]
+    public void Snapshot_detects_a_flipped_bit_in_any_record()
+    {
+        var seed = (ulong)TestSeed.Get();
+        var random = new SeededRandom(seed);
+        var records = StateRecordFinder.FindAll(CreatePopulatedDriver().State);
+        Assert.Equal(
+            [
+                "Answer",
+                "Checkpoint",
+                "ClockRow",
+                "FormatRow",
+                "KeyRecord",
+                "LevelRow",
+                "OriginRow",
+                "PeriodRow",
+                "Quotas",
+                "RecordLog",
+                "RegisterRow",
+                "RemovedRow",
+                "SequenceView",
+                "SessionRow",
+                "SortedDictionary`2",
+                "SortedSet`1",
+                "TopicRow",
+                "VoidRow",
+            ],
+            records.Select(record => record.Type.Name).Distinct().Order()
+        );
+
+        for (var index = 0; index < records.Count; index++)
+        {
+            for (var round = 0; round < 20; round++)
+            {
+                var state = CreatePopulatedDriver().State;
+                var bit = random.Next(int.MaxValue);
+                StateRecordFinder.FindAll(state)[index].FlipBit(bit);
+                var snapshot = state.CreateSnapshot();
+                Assert.True(
+                    ThrowsStateCorrupt(snapshot.Verify) && ThrowsStateCorrupt(() => snapshot.Write(_ => { })),
+                    $"seed {seed}: bit {bit} of {records[index].Type.Name} {index}"
+                );
+            }
+        }
+    }
+
+    [Fact]
+    public void Flipped_bit_is_detected_after_the_record_is_updated()
+    {
+        var driver = CreatePopulatedDriver();
+        FlipBit<SequenceState>(driver, 0, bit: (3 * 64) + 20);
+        driver.NextIds("a");
+        driver.NextIds("b");
+        Assert.Throws<StateCorruptException>(driver.State.CreateSnapshot().Verify);
+    }
+
+    [Fact]
+    public void Flipped_bit_is_detected_after_the_key_expires()
+    {
+        var driver = CreatePopulatedDriver();
+        FlipBit<IdempotencyRecord>(driver, 0, bit: 8 * 3);
+        driver.TimeMs += 40 * StateDriver.DayMs;
+        driver.NextIds("a");
+        Assert.Equal(0, driver.State.IdempotencyKeyCount);
+        Assert.Throws<StateCorruptException>(driver.State.CreateSnapshot().Verify);
+    }
+
+    [Fact]
+    public void Snapshot_of_a_corrupt_state_is_incomplete_and_cannot_be_loaded()
+    {
+        var driver = CreatePopulatedDriver();
+        FlipBit<SequenceState>(driver, 0, bit: (3 * 64) + 20);
+        var writer = new Primitives.ByteWriter();
+        Assert.Throws<StateCorruptException>(() => driver.State.CreateSnapshot().Write(writer.WriteBytes));
+        Assert.Throws<StateCorruptException>(() => SnapshotHelpers.Load(writer.ToArray()));
+    }
+
+    [Fact]
+    public void Chain_hashes_diverge_permanently_after_one_differing_result()
+    {
+        var intact = CreatePopulatedDriver();
+        var corrupt = CreatePopulatedDriver();
+        FlipBit<SequenceState>(corrupt, 0, bit: (3 * 64) + 3);
+        foreach (var driver in new[] { intact, corrupt })
+        {
+            driver.NextIds("a");
+            driver.NextIds("b");
+            driver.Apply(new RemoveSequenceCommand("a"));
+            driver.Apply(new RemoveSequenceCommand("b"));
+        }
+
+        Assert.NotEqual(intact.State.Hash.ChainHash, corrupt.State.Hash.ChainHash);
+    }
+
+    [Fact]
+    public void Chain_hashes_diverge_when_corrupt_data_is_used_even_if_results_match()
+    {
+        var intact = CreatePopulatedDriver();
+        var corrupt = CreatePopulatedDriver();
+        FlipBit<SessionRow>(corrupt, 0, bit: 64 + 3);
+        var request = new SessionRequestId(3, 2, 1);
+        Assert.Equal(intact.Apply(new NextIdsCommand("a"), request), corrupt.Apply(new NextIdsCommand("a"), request));
+        Assert.NotEqual(intact.State.Hash.ChainHash, corrupt.State.Hash.ChainHash);
+    }
+
+    private static StateDriver CreatePopulatedDriver()
+    {
+        var driver = new StateDriver();
+        driver.NextIds("a", count: 7, key: "k");
+        driver.NextIds("b", count: 3, key: "l");
+        driver.Apply(new NextIdsCommand("a"), new SessionRequestId(driver.OpenSession(), 1, 1));
+        driver.NextIds("c");
+        driver.Apply(new RemoveSequenceCommand("c"));
+        driver.Apply(new RaiseFeatureLevelCommand(FeatureLevel.Topics));
+        driver.Apply(
+            new PublishCommand(
+                "t",
+                [new MessageContent(new byte[20]), new MessageContent("hello"u8.ToArray(), "text/plain")],
+                IdempotencyKey: "k"
+            )
+        );
+        driver.Apply(new SetConsumerOffsetCommand("t", "r", 2));
+        driver.Apply(new SkipMessageCommand("t", 1));
+        driver.Apply(new CheckpointPartCommand("t", 7, 0, new byte[10]));
+        driver.Apply(new SealCheckpointCommand("t", 7, 1, 1));
+        driver.Apply(new CheckpointPartCommand("t", 8, 0, new byte[10]));
+        driver.Apply(new RaiseFeatureLevelCommand(FeatureLevel.Registers));
+        driver.Apply(new CreateRegisterCommand("i", "{yyyy}-{id}", new PeriodRule(PeriodKind.Year)));
+        driver.Apply(new IssueNumbersCommand("i", new DateOnly(2026, 12, 31), IdempotencyKey: "m"));
+        driver.Apply(new VoidNumberCommand("i", "1", "no paper"));
+        driver.State.CreateSnapshot().Verify();
+        return driver;
+    }
+
+    private static void FlipBit<TRecord>(StateDriver driver, int index, int bit) =>
+        StateRecordFinder
+            .FindAll(driver.State)
+            .Where(record => record.Type == typeof(TRecord))
+            .ElementAt(index)
+            .FlipBit(bit);
+
+    private static bool ThrowsStateCorrupt(Action action)
+    {
+        try
+        {
+            action();
+            return false;
+        }
+        catch (StateCorruptException)
+        {
+            return true;
+        }
+    }
+}

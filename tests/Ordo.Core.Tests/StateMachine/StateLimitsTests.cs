@@ -1,0 +1,112 @@
+namespace Ordo.StateMachine.Tests;
+
+public sealed class StateLimitsTests
+{
+    [Fact]
+    public void Sequence_limit_rejects_new_sequences_but_not_existing_ones()
+    {
+        var driver = new StateDriver(new StateLimits { MaxSequences = 2 });
+        driver.NextIds("a");
+        driver.NextIds("b");
+
+        Assert.Equal(CommandStatus.SequenceQuotaExceeded, driver.NextIds("c").Status);
+        Assert.Equal(CommandStatus.SequenceQuotaExceeded, driver.Apply(new CreateSequenceCommand("c")).Status);
+        Assert.Equal(CommandStatus.Ok, driver.NextIds("a").Status);
+        driver.Apply(new RemoveSequenceCommand("b"));
+        Assert.Equal(CommandStatus.Ok, driver.NextIds("c").Status);
+    }
+
+    [Fact]
+    public void Oldest_removed_name_is_evicted_at_the_sequence_limit()
+    {
+        var driver = new StateDriver(new StateLimits { MaxSequences = 3 });
+        foreach (var name in new[] { "c", "a", "b" })
+        {
+            driver.NextIds(name);
+            driver.Apply(new RemoveSequenceCommand(name));
+        }
+
+        Assert.All(["a", "b", "c"], name => Assert.Equal(CommandStatus.SequenceRemoved, driver.NextIds(name).Status));
+        Assert.Equal(CommandStatus.Ok, driver.NextIds("d").Status);
+        Assert.Equal(CommandStatus.SequenceRemoved, driver.NextIds("a").Status);
+        Assert.Equal(CommandStatus.Ok, driver.NextIds("c").Status); // Now there is room for one removed name, which is b.
+        Assert.Equal(CommandStatus.SequenceRemoved, driver.NextIds("b").Status);
+        Assert.Equal(CommandStatus.Ok, driver.NextIds("a").Status);
+        Assert.Equal(CommandStatus.SequenceQuotaExceeded, driver.NextIds("b").Status);
+    }
+
+    [Fact]
+    public void Session_limit_rejects_new_sessions_but_not_existing_ones()
+    {
+        var driver = new StateDriver(new StateLimits { MaxSessions = 2 });
+        var first = driver.OpenSession();
+        driver.OpenSession();
+
+        Assert.Equal(CommandStatus.SessionQuotaExceeded, driver.Apply(new OpenSessionCommand()).Status);
+        Assert.Equal(CommandStatus.Ok, driver.Apply(new NextIdsCommand("a"), new SessionRequestId(first, 1, 1)).Status);
+        driver.TimeMs += StateDriver.DayMs + 1;
+        Assert.Equal(CommandStatus.Ok, driver.Apply(new OpenSessionCommand()).Status);
+    }
+
+    [Fact]
+    public void Stored_response_limit_is_shared_and_freed_by_acknowledgments()
+    {
+        var driver = new StateDriver(new StateLimits { MaxStoredResponses = 3 });
+        var greedy = driver.OpenSession();
+        var modest = driver.OpenSession();
+        SendRequest(greedy, 1, 1);
+        SendRequest(greedy, 2, 1);
+        SendRequest(modest, 1, 1);
+
+        Assert.Equal(CommandStatus.ResponseQuotaExceeded, SendRequest(greedy, 3, 1).Status);
+        Assert.Equal(3, driver.GetSequence().LastId);
+        Assert.Equal(CommandStatus.Ok, SendRequest(modest, 2, 2).Status);
+        Assert.Equal(CommandStatus.Ok, SendRequest(greedy, 3, 3).Status);
+        Assert.True(SendRequest(greedy, 3, 3).IsReplayed);
+
+        CommandResult SendRequest(ulong id, ulong number, ulong lowestPending) =>
+            driver.Apply(new NextIdsCommand("a"), new SessionRequestId(id, number, lowestPending));
+    }
+
+    [Fact]
+    public void Default_limits_match_the_documentation()
+    {
+        Assert.Equal(
+            new StateLimits
+            {
+                MaxSequences = 100_000,
+                MaxIdempotencyKeys = 1_000_000,
+                MaxSessions = 65_536,
+                MaxStoredResponses = 1_048_576,
+            },
+            StateLimits.Default
+        );
+        Assert.Equal(24L * 60 * 60 * 1000, SessionTable.IdleTimeoutMs);
+    }
+
+    [Fact]
+    public void Issuing_an_ID_does_not_allocate_memory()
+    {
+        var driver = new StateDriver();
+        var commands = Enumerable
+            .Range(1, 2000)
+            .Select(number =>
+                driver.Encode(new Origin(new Primitives.MemberId(1), 1, (ulong)number), new NextIdsCommand("invoices"))
+            )
+            .ToArray();
+        foreach (var command in commands.AsSpan(0, 1000))
+        {
+            driver.State.Apply(command);
+        }
+
+        var allocatedBefore = GC.GetAllocatedBytesForCurrentThread();
+        foreach (var command in commands.AsSpan(1000))
+        {
+            driver.State.Apply(command);
+        }
+
+        // The smallest object for each of the 1 000 ids would be 24 000 bytes; a few hundred may be the runtime's own.
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - allocatedBefore, 0, 8_000);
+        Assert.Equal(2000, driver.GetSequence("invoices").LastId);
+    }
+}

@@ -1,0 +1,367 @@
+using Ordo.Primitives;
+
+namespace Ordo.StateMachine.Tests;
+
+/// <summary>
+/// The state as one would explain it: plain dictionaries, everything looked at afresh with each command, nothing
+/// incremental, nothing lazy. The real one must answer just the same.
+/// </summary>
+internal sealed class StateModel(StateLimits limits)
+{
+    private readonly Dictionary<MemberId, (ulong Incarnation, ulong Number)> _origins = [];
+    private readonly Dictionary<ulong, ModelSession> _sessions = [];
+    private int _featureLevel = 1;
+
+    public Dictionary<string, ModelSequence> Sequences { get; } = [];
+
+    /// <summary>The removed names and the ids that would have come next, in the order of removal.</summary>
+    public List<(string Name, long NextId)> RemovedNames { get; } = [];
+
+    public TopicModel Topics { get; } = new(limits);
+
+    public ulong Position { get; private set; }
+
+    public long TimeMs { get; private set; }
+
+    public (ApplyOutcome Outcome, CommandResult Result) Apply(CommandEnvelope envelope)
+    {
+        var outcome = ClassifyOrigin(envelope.Origin);
+        if (outcome != ApplyOutcome.Applied)
+        {
+            return (outcome, default);
+        }
+
+        _origins[envelope.Origin.Member] = (envelope.Origin.Incarnation, envelope.Origin.CommandNumber);
+        Position++;
+        TimeMs = Math.Max(TimeMs, envelope.TimeMs);
+        RemoveExpired();
+        if (envelope.Command.RequiredFeatureLevel > _featureLevel)
+        {
+            return (outcome, CommandResult.FromStatus(CommandStatus.FeatureLevelTooLow));
+        }
+
+        return (outcome, envelope.Session is { } request ? ExecuteInSession(request, envelope) : Execute(envelope));
+    }
+
+    public IdempotencyKeyInfo? FindKey(string name, string key) =>
+        Sequences.TryGetValue(name, out var sequence) && sequence.Keys.TryGetValue(key, out var stored)
+            ? new IdempotencyKeyInfo(
+                stored.Response.FirstValue,
+                stored.Response.LastValue,
+                sequence.Step,
+                stored.Response.KeyExpiresAtMs
+            )
+            : null;
+
+    public CommandResult? FindStoredResult(ulong session, ulong number) =>
+        _sessions.TryGetValue(session, out var modelSession)
+        && modelSession.Responses.TryGetValue(number, out var response)
+            ? response.Result
+            : null;
+
+    private ApplyOutcome ClassifyOrigin(Origin origin)
+    {
+        var (incarnation, number) = _origins.GetValueOrDefault(origin.Member);
+        return origin switch
+        {
+            _ when origin.Incarnation < incarnation => ApplyOutcome.StaleIncarnation,
+            _ when origin.Incarnation > incarnation => origin.CommandNumber == 1
+                ? ApplyOutcome.Applied
+                : ApplyOutcome.OriginOutOfOrder,
+            _ when origin.CommandNumber <= number => ApplyOutcome.DuplicateOrigin,
+            _ => origin.CommandNumber == number + 1 ? ApplyOutcome.Applied : ApplyOutcome.OriginOutOfOrder,
+        };
+    }
+
+    private void RemoveExpired()
+    {
+        foreach (var sequence in Sequences.Values)
+        {
+            foreach (
+                var (key, _) in sequence.Keys.Where(stored => stored.Value.Response.KeyExpiresAtMs <= TimeMs).ToList()
+            )
+            {
+                sequence.Keys.Remove(key);
+            }
+        }
+
+        foreach (
+            var (id, _) in _sessions
+                .Where(session => TimeMs - session.Value.LastUsedAtMs > 24 * 60 * 60 * 1000)
+                .ToList()
+        )
+        {
+            _sessions.Remove(id);
+        }
+
+        Topics.RemoveExpired(TimeMs);
+    }
+
+    private bool IsKeyTableFull =>
+        Sequences.Values.Sum(sequence => sequence.Keys.Count) + Topics.KeyCount >= limits.MaxIdempotencyKeys;
+
+    private CommandResult ExecuteInSession(SessionRequestId request, CommandEnvelope envelope)
+    {
+        if (!_sessions.TryGetValue(request.SessionId, out var session))
+        {
+            return CommandResult.FromStatus(CommandStatus.SessionNotFound);
+        }
+
+        session.LastUsedAtMs = TimeMs;
+        if (request.RequestNumber < session.LowestPendingNumber)
+        {
+            return CommandResult.FromStatus(CommandStatus.ResponseDiscarded);
+        }
+
+        if (request.RequestNumber - request.LowestPendingNumber >= 1024)
+        {
+            return CommandResult.FromStatus(CommandStatus.SessionWindowExceeded);
+        }
+
+        session.LowestPendingNumber = Math.Max(session.LowestPendingNumber, request.LowestPendingNumber);
+        foreach (var number in session.Responses.Keys.Where(number => number < session.LowestPendingNumber).ToList())
+        {
+            session.Responses.Remove(number);
+        }
+
+        if (session.Responses.TryGetValue(request.RequestNumber, out var response))
+        {
+            return response.Request.IsSameAs(envelope.Command)
+                ? response.Result with
+                {
+                    IsReplayed = true,
+                }
+                : CommandResult.FromStatus(CommandStatus.RequestNumberReused);
+        }
+
+        if (_sessions.Values.Sum(other => other.Responses.Count) >= limits.MaxStoredResponses)
+        {
+            return CommandResult.FromStatus(CommandStatus.ResponseQuotaExceeded);
+        }
+
+        var result = Execute(envelope);
+        if (
+            result.Status
+            is not (
+                CommandStatus.KeyQuotaExceeded
+                or CommandStatus.SequenceQuotaExceeded
+                or CommandStatus.SessionQuotaExceeded
+                or CommandStatus.TopicQuotaExceeded
+                or CommandStatus.ConsumerQuotaExceeded
+                or CommandStatus.MessageQuotaExceeded
+            )
+        )
+        {
+            session.Responses[request.RequestNumber] = (envelope.Command, result);
+        }
+
+        return result;
+    }
+
+    private CommandResult Execute(CommandEnvelope envelope) =>
+        envelope.Command switch
+        {
+            NextIdsCommand next => NextIds(next),
+            CreateSequenceCommand create => CreateSequence(create),
+            RemoveSequenceCommand remove => RemoveSequence(remove),
+            SetKeyRetentionCommand set => SetKeyRetention(set),
+            OpenSessionCommand => OpenSession(),
+            CloseSessionCommand close => CloseSession(close),
+            RaiseFeatureLevelCommand raise => RaiseFeatureLevel(raise),
+            var command => Topics.Execute(
+                command,
+                envelope.WallClockMs,
+                new CommandContext(Position, TimeMs),
+                IsKeyTableFull
+            ),
+        };
+
+    private CommandResult RaiseFeatureLevel(RaiseFeatureLevelCommand raise)
+    {
+        _featureLevel = raise.TargetLevel;
+        return CommandResult.FromStatus(CommandStatus.Ok);
+    }
+
+    private CommandResult NextIds(NextIdsCommand next)
+    {
+        Sequences.TryGetValue(next.Name, out var sequence);
+        if (
+            next.IdempotencyKey is not null
+            && sequence is not null
+            && sequence.Keys.TryGetValue(next.IdempotencyKey, out var stored)
+        )
+        {
+            return stored.Request == next
+                ? stored.Response with
+                {
+                    IsReplayedByKey = true,
+                }
+                : new CommandResult
+                {
+                    Status = CommandStatus.IdempotencyKeyReused,
+                    KeyExpiresAtMs = stored.Response.KeyExpiresAtMs,
+                };
+        }
+
+        if (sequence is null && !next.CreateIfMissing)
+        {
+            return CommandResult.FromStatus(CommandStatus.NotFound);
+        }
+
+        if (sequence is null && RemovedNames.Find(removed => removed.Name == next.Name) is { Name: not null } removed)
+        {
+            return new CommandResult { Status = CommandStatus.SequenceRemoved, FirstValue = removed.NextId };
+        }
+
+        if (next.IdempotencyKey is not null && IsKeyTableFull)
+        {
+            return CommandResult.FromStatus(CommandStatus.KeyQuotaExceeded);
+        }
+
+        if (sequence is null && Sequences.Count >= limits.MaxSequences)
+        {
+            return CommandResult.FromStatus(CommandStatus.SequenceQuotaExceeded);
+        }
+
+        sequence ??= Sequences[next.Name] = new ModelSequence
+        {
+            Start = 1,
+            Step = 1,
+            LastId = 0,
+            RetentionMs = 7 * StateDriver.DayMs,
+        };
+        EvictRemovedNames();
+        return sequence.Allocate(next, TimeMs);
+    }
+
+    private CommandResult RemoveSequence(RemoveSequenceCommand remove)
+    {
+        if (!Sequences.Remove(remove.Name, out var sequence))
+        {
+            return CommandResult.FromStatus(CommandStatus.NotFound);
+        }
+
+        RemovedNames.Add((remove.Name, (long)Int128.Min(sequence.LastId + sequence.Step, long.MaxValue)));
+        return CommandResult.FromStatus(CommandStatus.Ok);
+    }
+
+    private void EvictRemovedNames() =>
+        RemovedNames.RemoveRange(0, Math.Max(0, Sequences.Count + RemovedNames.Count - limits.MaxSequences));
+
+    private CommandResult SetKeyRetention(SetKeyRetentionCommand set)
+    {
+        if (!Sequences.TryGetValue(set.Name, out var sequence))
+        {
+            return CommandResult.FromStatus(CommandStatus.NotFound);
+        }
+
+        sequence.RetentionMs = set.KeyRetentionMs;
+        return sequence.ToResult(CommandStatus.Ok);
+    }
+
+    private CommandResult CreateSequence(CreateSequenceCommand create)
+    {
+        var existed = Sequences.TryGetValue(create.Name, out var sequence);
+        if (!existed && Sequences.Count >= limits.MaxSequences)
+        {
+            return CommandResult.FromStatus(CommandStatus.SequenceQuotaExceeded);
+        }
+
+        sequence ??= Sequences[create.Name] = new ModelSequence
+        {
+            Start = create.Start,
+            Step = create.Step,
+            LastId = create.Start - create.Step,
+            RetentionMs = create.KeyRetentionMs ?? 7 * StateDriver.DayMs,
+        };
+        var isSameConfiguration =
+            (sequence.Start, sequence.Step, sequence.RetentionMs)
+            == (create.Start, create.Step, create.KeyRetentionMs ?? sequence.RetentionMs);
+        var removedEntry = RemovedNames.Find(removed => removed.Name == create.Name);
+        RemovedNames.Remove(removedEntry);
+        EvictRemovedNames();
+        return sequence.ToResult(isSameConfiguration ? CommandStatus.Ok : CommandStatus.ConfigurationMismatch) with
+        {
+            AlreadyExisted = existed,
+            FirstValue = removedEntry.NextId,
+        };
+    }
+
+    private CommandResult OpenSession()
+    {
+        if (_sessions.Count >= limits.MaxSessions)
+        {
+            return CommandResult.FromStatus(CommandStatus.SessionQuotaExceeded);
+        }
+
+        _sessions.Add(Position, new ModelSession { LastUsedAtMs = TimeMs });
+        return new CommandResult { Status = CommandStatus.Ok, SessionId = Position };
+    }
+
+    private CommandResult CloseSession(CloseSessionCommand close) =>
+        _sessions.Remove(close.SessionId)
+            ? new CommandResult { Status = CommandStatus.Ok, SessionId = close.SessionId }
+            : CommandResult.FromStatus(CommandStatus.SessionNotFound);
+
+    internal sealed class ModelSequence
+    {
+        public required long Start { get; init; }
+
+        public required long Step { get; init; }
+
+        public required long RetentionMs { get; set; }
+
+        /// <summary>When the key that came last expires.</summary>
+        public long LastExpiryMs { get; set; }
+
+        /// <summary>Wider than an id, so that the end needs no care.</summary>
+        public required Int128 LastId { get; set; }
+
+        public Dictionary<string, (NextIdsCommand Request, CommandResult Response)> Keys { get; } = [];
+
+        public CommandResult ToResult(CommandStatus status) =>
+            new()
+            {
+                Status = status,
+                SequenceStart = Start,
+                Step = Step,
+                LastValue = (long)LastId,
+                KeyRetentionMs = RetentionMs,
+            };
+
+        public CommandResult Allocate(NextIdsCommand next, long timeMs)
+        {
+            var last = LastId + ((Int128)next.Count * Step);
+            if (last > long.MaxValue)
+            {
+                return CommandResult.FromStatus(CommandStatus.SequenceExhausted);
+            }
+
+            var response = new CommandResult
+            {
+                Status = CommandStatus.Ok,
+                FirstValue = (long)(LastId + Step),
+                LastValue = (long)last,
+                Step = Step,
+                KeyExpiresAtMs = next.IdempotencyKey is null ? 0 : Math.Max(timeMs + RetentionMs, LastExpiryMs),
+            };
+            LastId = last;
+            if (next.IdempotencyKey is not null)
+            {
+                LastExpiryMs = response.KeyExpiresAtMs;
+                Keys[next.IdempotencyKey] = (next, response);
+            }
+
+            return response;
+        }
+    }
+
+    private sealed class ModelSession
+    {
+        public long LastUsedAtMs { get; set; }
+
+        public ulong LowestPendingNumber { get; set; } = 1;
+
+        public Dictionary<ulong, (Command Request, CommandResult Result)> Responses { get; } = [];
+    }
+}

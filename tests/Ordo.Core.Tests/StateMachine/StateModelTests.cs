@@ -1,0 +1,99 @@
+namespace Ordo.StateMachine.Tests;
+
+public sealed class StateModelTests
+{
+    private const int StepCount = 2000;
+
+    [Fact]
+    public void State_machine_matches_the_reference_model()
+    {
+        var seen = new HashSet<(ApplyOutcome, CommandStatus, bool)>();
+        foreach (var seed in TestSeed.GetSeeds(20))
+        {
+            CompareWithModel(new RandomWorkload(seed), seed, seen);
+            CompareWithModel(new RandomWorkload(seed, topicsOnly: true), seed, seen);
+        }
+
+        // The streams are worth something only if they come everywhere.
+        Assert.All(Enum.GetValues<ApplyOutcome>(), outcome => Assert.Contains(seen, entry => entry.Item1 == outcome));
+        Assert.All(Enum.GetValues<CommandStatus>().Where(status => status < CommandStatus.NoAdminRemaining), status =>
+            Assert.Contains(seen, entry => entry.Item2 == status)
+        );
+        Assert.Contains(seen, entry => entry is { Item2: CommandStatus.Ok, Item3: true });
+    }
+
+    private static void CompareWithModel(
+        RandomWorkload workload,
+        ulong seed,
+        HashSet<(ApplyOutcome, CommandStatus, bool)> seen
+    )
+    {
+        var state = new OrdoState(RandomWorkload.Limits);
+        var model = new StateModel(RandomWorkload.Limits);
+        for (var step = 0; step < StepCount; step++)
+        {
+            var envelope = workload.NextEnvelope();
+            var precheckStatus = envelope.Session is { } request
+                ? state.Sessions.PrecheckRequest(request)
+                : CommandStatus.None;
+            var applied = state.Apply(workload.Encode(envelope));
+            var expected = model.Apply(envelope);
+
+            var context = $"seed {seed}, step {step}: {envelope}";
+            Assert.True(
+                expected == (applied.Outcome, applied.Result),
+                $"{context} gave {applied}, the model says {expected}"
+            );
+            Assert.True((model.Position, model.TimeMs) == (state.Position, state.TimeMs), context);
+            Assert.True(
+                precheckStatus == CommandStatus.None
+                    || applied.Outcome != ApplyOutcome.Applied
+                    || applied.Result.Status is CommandStatus.SessionNotFound or CommandStatus.FeatureLevelTooLow
+                    || applied.Result.Status == precheckStatus,
+                $"{context} should be refused as {precheckStatus} and gave {applied}"
+            );
+            CompareReads(state, model, workload, context);
+            if (envelope.Command.RequiredFeatureLevel > FeatureLevel.Initial || step % 16 == 0) // The others touch no topic, but for a message whose time is over.
+            {
+                var (actualTopics, expectedTopics) = (TopicModel.Describe(state.Topics), model.Topics.ToString());
+                Assert.True(
+                    actualTopics == expectedTopics,
+                    actualTopics == expectedTopics
+                        ? null
+                        : $"{context}:\n{actualTopics}the model says\n{expectedTopics}"
+                );
+            }
+
+            seen.Add((applied.Outcome, applied.Result.Status, applied.Result.IsReplayed));
+            workload.Observe(applied.Result);
+        }
+    }
+
+    private static void CompareReads(OrdoState state, StateModel model, RandomWorkload workload, string context)
+    {
+        var (name, key, session, number) = (
+            workload.NextName(),
+            workload.NextKey(),
+            workload.NextSessionId(),
+            workload.NextRequestNumber()
+        );
+        IdempotencyKeyInfo? foundKey = state.Sequences.TryGetKey(name, key, state.TimeMs, out var info) ? info : null;
+        CommandResult? foundResponse = state.TryGetStoredResult(session, number, out var response) ? response : null;
+        Assert.True(model.FindKey(name, key) == foundKey, $"{context}: key {name}/{key} is {foundKey}");
+        Assert.True(
+            model.FindStoredResult(session, number) == foundResponse,
+            $"{context}: answer {session}/{number} is {foundResponse}"
+        );
+
+        var expected = model
+            .Sequences.OrderBy(sequence => sequence.Key, StringComparer.Ordinal)
+            .Select(sequence => new SequenceState(
+                sequence.Key,
+                sequence.Value.Start,
+                sequence.Value.Step,
+                (long)sequence.Value.LastId,
+                sequence.Value.RetentionMs
+            ));
+        Assert.True(expected.SequenceEqual(state.Sequences.List("", 100)), context);
+    }
+}

@@ -1,0 +1,371 @@
+using Ordo.Primitives;
+
+namespace Ordo.StateMachine.Tests;
+
+public sealed class StateSnapshotTests
+{
+    private const int StepCount = 2000;
+    private const string DefaultQuotasRecord = "19 8080808001 808080C002";
+
+    [Fact]
+    public void Same_commands_produce_identical_snapshots()
+    {
+        foreach (var seed in TestSeed.GetSeeds(5))
+        {
+            var workload = new RandomWorkload(seed);
+            var first = new OrdoState(RandomWorkload.Limits);
+            var second = new OrdoState(RandomWorkload.Limits);
+            for (var step = 0; step < StepCount; step++)
+            {
+                var bytes = workload.NextEncodedCommand();
+                var applied = first.Apply(bytes);
+                Assert.True(applied == second.Apply(bytes) && first.Hash == second.Hash, $"seed {seed}, step {step}");
+                workload.Observe(applied.Result);
+            }
+
+            Assert.True(first.ToSnapshotBytes().AsSpan().SequenceEqual(second.ToSnapshotBytes()), $"seed {seed}");
+        }
+    }
+
+    [Fact]
+    public void Restored_state_behaves_like_the_original()
+    {
+        foreach (var seed in TestSeed.GetSeeds(10))
+        {
+            var random = new SeededRandom(seed);
+            var workload = new RandomWorkload(seed);
+            var original = new OrdoState(RandomWorkload.Limits);
+            var restored = new OrdoState(RandomWorkload.Limits);
+            for (var step = 0; step < StepCount; step++)
+            {
+                if (random.NextBool(0.02))
+                {
+                    var snapshot = original.ToSnapshotBytes();
+                    restored = SnapshotHelpers.Load(restored.ToSnapshotBytes(), RandomWorkload.Limits);
+                    Assert.True(
+                        snapshot.AsSpan().SequenceEqual(restored.ToSnapshotBytes()),
+                        $"seed {seed}, step {step}: other bytes"
+                    );
+                }
+
+                var bytes = workload.NextEncodedCommand();
+                var applied = original.Apply(bytes);
+                Assert.True(applied == restored.Apply(bytes), $"seed {seed}, step {step}: another result");
+                Assert.True(Summarize(original) == Summarize(restored), $"seed {seed}, step {step}: another state");
+                workload.Observe(applied.Result);
+            }
+        }
+    }
+
+    [Fact]
+    public void Snapshot_is_unaffected_by_later_commands()
+    {
+        foreach (var seed in TestSeed.GetSeeds(5))
+        {
+            var workload = new RandomWorkload(seed);
+            var state = new OrdoState(RandomWorkload.Limits);
+            var captured = new List<(StateSnapshot Snapshot, byte[] Bytes)>();
+            for (var step = 0; step < StepCount; step++)
+            {
+                if (step % 100 == 0)
+                {
+                    captured.Add((state.CreateSnapshot(), state.ToSnapshotBytes()));
+                }
+
+                workload.Observe(state.Apply(workload.NextEncodedCommand()).Result);
+            }
+
+            Assert.All(captured, capture =>
+                Assert.True(capture.Bytes.AsSpan().SequenceEqual(capture.Snapshot.ToBytes()), $"seed {seed}")
+            );
+        }
+    }
+
+    [Fact]
+    public void Incremental_hash_equals_the_recomputed_hash()
+    {
+        foreach (var seed in TestSeed.GetSeeds(5))
+        {
+            var workload = new RandomWorkload(seed);
+            var state = new OrdoState(RandomWorkload.Limits);
+            for (var step = 0; step < StepCount; step++)
+            {
+                workload.Observe(state.Apply(workload.NextEncodedCommand()).Result);
+                Assert.True(
+                    state.Hash.ContentHash == state.CreateSnapshot().RecomputeContentHash(),
+                    $"seed {seed}, step {step}"
+                );
+            }
+        }
+    }
+
+    [Fact]
+    public void Loader_accepts_chunks_of_any_size()
+    {
+        var seed = (ulong)TestSeed.Get();
+        var random = new SeededRandom(seed);
+        var state = CreatePopulatedState(seed);
+        var snapshot = state.ToSnapshotBytes();
+        for (var round = 0; round < 50; round++)
+        {
+            var loader = new StateSnapshotLoader(RandomWorkload.Limits);
+            for (var offset = 0; offset < snapshot.Length; )
+            {
+                var length = Math.Min(snapshot.Length - offset, random.Next(random.NextBool(0.5) ? 4 : 200));
+                loader.Append(snapshot.AsSpan(offset, length));
+                offset += length;
+            }
+
+            Assert.True(state.Hash == loader.Finish().Hash, $"seed {seed}, round {round}");
+        }
+    }
+
+    [Fact]
+    public void Rejects_a_corrupt_snapshot()
+    {
+        var seed = (ulong)TestSeed.Get();
+        var random = new SeededRandom(seed);
+        var snapshot = CreatePopulatedState(seed).ToSnapshotBytes();
+        for (var round = 0; round < 5000; round++)
+        {
+            var corrupted = CommandGenerators.Corrupt(random, snapshot);
+            if (!corrupted.AsSpan().SequenceEqual(snapshot))
+            {
+                Assert.True(IsRejected(corrupted), $"seed {seed}, round {round}");
+            }
+        }
+    }
+
+    [Fact]
+    public void Rejects_a_snapshot_truncated_at_any_byte()
+    {
+        var snapshot = CreatePopulatedState(seed: 1).ToSnapshotBytes();
+        Assert.All(Enumerable.Range(0, snapshot.Length), length => Assert.True(IsRejected(snapshot[..length])));
+    }
+
+    [Fact]
+    public void Rejects_another_format_version_and_names_both_versions()
+    {
+        var snapshot = new OrdoState().ToSnapshotBytes();
+        snapshot[0] = StateSnapshot.FormatVersion + 1;
+        var exception = Assert.Throws<StateCorruptException>(() => SnapshotHelpers.Load(snapshot));
+        Assert.Equal(
+            $"The state image has format version {StateSnapshot.FormatVersion + 1}; this program reads only version {StateSnapshot.FormatVersion}. Use the version of Ordo that wrote it.",
+            exception.Message
+        );
+    }
+
+    [Fact]
+    public void Rejects_a_snapshot_that_exceeds_the_limits()
+    {
+        var state = CreatePopulatedState(seed: 1);
+        Assert.Throws<StateCorruptException>(() =>
+            SnapshotHelpers.Load(
+                state.ToSnapshotBytes(),
+                RandomWorkload.Limits with
+                {
+                    MaxSequences = state.Sequences.Count - 1,
+                }
+            )
+        );
+        Assert.Throws<StateCorruptException>(() =>
+            SnapshotHelpers.Load(
+                state.ToSnapshotBytes(),
+                RandomWorkload.Limits with
+                {
+                    MaxIdempotencyKeys = state.IdempotencyKeyCount - 1,
+                }
+            )
+        );
+        Assert.Throws<StateCorruptException>(() =>
+            SnapshotHelpers.Load(
+                state.ToSnapshotBytes(),
+                RandomWorkload.Limits with
+                {
+                    MaxSessions = state.Sessions.Count - 1,
+                }
+            )
+        );
+        Assert.Throws<StateCorruptException>(() =>
+            SnapshotHelpers.Load(
+                state.ToSnapshotBytes(),
+                RandomWorkload.Limits with
+                {
+                    MaxStoredResponses = state.Sessions.ResponseCount - 1,
+                }
+            )
+        );
+        Assert.Throws<StateCorruptException>(() =>
+            SnapshotHelpers.Load(
+                state.ToSnapshotBytes(),
+                RandomWorkload.Limits with
+                {
+                    MaxTopics = state.Topics.Count - 1,
+                }
+            )
+        );
+    }
+
+    [Fact]
+    public void Large_snapshot_is_written_in_chunks()
+    {
+        var driver = new StateDriver();
+        for (var i = 0; i < 10_000; i++)
+        {
+            driver.NextIds("s" + (i % 10), key: "key-number-" + i);
+        }
+
+        var sizes = new List<int>();
+        driver.State.CreateSnapshot().Write(chunk => sizes.Add(chunk.Length));
+
+        Assert.True(sizes.Count > 3);
+        Assert.All(sizes, size => Assert.InRange(size, 1, StateSnapshot.ChunkBytes + 1024));
+        Assert.Equal(driver.State.Hash, SnapshotHelpers.Load(driver.State.ToSnapshotBytes()).Hash);
+    }
+
+    [Fact]
+    public async Task Snapshot_can_be_written_while_commands_are_applied()
+    {
+        var driver = new StateDriver();
+        for (var i = 0; i < 5000; i++)
+        {
+            driver.NextIds(key: "k" + i);
+        }
+
+        var snapshot = driver.State.CreateSnapshot();
+        var expected = snapshot.ToBytes();
+        var writeTask = Task.Run(snapshot.ToBytes, TestContext.Current.CancellationToken);
+        for (var i = 5000; !writeTask.IsCompleted || i < 10_000; i++)
+        {
+            driver.TimeMs += 50_000;
+            driver.NextIds(key: "k" + i);
+        }
+
+        Assert.Equal(expected, await writeTask);
+    }
+
+    [Fact]
+    public void Encoding_matches_the_documented_format()
+    {
+        var driver = new StateDriver { TimeMs = 1000 };
+        driver.Apply(new CreateSequenceCommand("ab", Start: 10, Step: 5, KeyRetentionMs: 2000));
+        var id = driver.OpenSession();
+        driver.Apply(new NextIdsCommand("ab", 2, true, "k"), new SessionRequestId(id, 7, 6));
+        driver.Apply(new CreateSequenceCommand("c", Start: 6));
+        driver.Apply(new RemoveSequenceCommand("c"));
+
+        var digest = FormatUInt64(Hash64.Compute(Convert.FromHexString("01 026162 02 01 016B".Replace(" ", ""))));
+        AssertRecords(
+            driver.State,
+            $"01 0500000000000000 E803000000000000 {FormatUInt64(driver.State.Hash.ChainHash)}",
+            "02 01000000 0100000000000000 0500000000000000",
+            "03 02 6162 0A00000000000000 0500000000000000 0F00000000000000 D007000000000000 00 00",
+            "04 01 6B 05 0A B817 00",
+            "05 0200000000000000 E803000000000000 0600000000000000 00",
+            $"06 0700000000000000 {digest} 01 00 2B 14 1E 0A F02E",
+            "07 0500000000000000 01 63 0600000000000000 00",
+            DefaultQuotasRecord
+        );
+    }
+
+    [Fact]
+    public void Level_2_encoding_matches_the_documented_format()
+    {
+        var driver = new StateDriver { TimeMs = 1000, WallClockMs = 2000 };
+        driver.Apply(new RaiseFeatureLevelCommand(2));
+        var publish = new PublishCommand(
+            "ab",
+            [new MessageContent("x"u8.ToArray(), "t"), new MessageContent(default)],
+            IdempotencyKey: "k"
+        );
+        driver.Apply(publish);
+        driver.Apply(new SetTopicCommand("ab", new TopicRetention(5, 600, 7000), IsUpdate: true));
+        driver.Apply(new SetConsumerOffsetCommand("ab", "r", 3));
+        driver.Apply(new SkipMessageCommand("ab", 2));
+        driver.Apply(new CheckpointPartCommand("ab", 7, 0, "y"u8.ToArray()));
+        driver.Apply(new SealCheckpointCommand("ab", 7, 1, 1));
+        driver.Apply(new CheckpointPartCommand("ab", 8, 0, "z"u8.ToArray()));
+
+        var writer = new ByteWriter();
+        writer.WriteVarUInt64(
+            Hash64.Compute(
+                Convert.FromHexString("30" + "026162" + "01" + "016B" + "02" + "0174" + "0178" + "00" + "00")
+            )
+        );
+        var digest = Convert.ToHexString(writer.WrittenSpan);
+        AssertRecords(
+            driver.State,
+            $"01 0800000000000000 E803000000000000 {FormatUInt64(driver.State.Hash.ChainHash)}",
+            "02 01000000 0100000000000000 0800000000000000",
+            "08 02",
+            $"09 02 6162 {FormatUInt64(TopicIds.Create(2, 2000))} 0100000000000000 0500000000000000 5802000000000000 581B000000000000 00 00",
+            "0A 01 D00F E807 00 0174 78",
+            "0A 02 D00F E807 00 00",
+            $"0B 01 6B {digest} 01 E88FB2A002 00",
+            "0C 0172 0300000000000000 00",
+            "0D 0200000000000000",
+            "0E 0700000000000000 00000000 0000000000000000 79",
+            "0F 0700000000000000 0100000000000000",
+            "0E 0800000000000000 00000000 0000000000000000 7A",
+            DefaultQuotasRecord
+        );
+    }
+
+    /// <summary>Asserts that a snapshot consists of the format version, these records and the end record.</summary>
+    /// <param name="records">In hexadecimal, without their length. Spaces separate the fields.</param>
+    private static void AssertRecords(OrdoState state, params string[] records)
+    {
+        var expected = records
+            .Append($"FF {FormatUInt64((ulong)records.Length)} {FormatUInt64(state.Hash.ContentHash)}")
+            .Select(record => record.Replace(" ", ""))
+            .Select(record => $"{record.Length / 2:X2}{record}");
+        Assert.Equal("08" + string.Concat(expected), Convert.ToHexString(state.ToSnapshotBytes()));
+    }
+
+    private static string FormatUInt64(ulong value) => Convert.ToHexString(BitConverter.GetBytes(value));
+
+    private static (StateHash, ulong, long, int, int, int, int, long) Summarize(OrdoState state) =>
+        (
+            state.Hash,
+            state.Position,
+            state.TimeMs,
+            state.Sequences.Count,
+            state.IdempotencyKeyCount,
+            state.Sessions.Count,
+            state.Sessions.ResponseCount,
+            state.Topics.Bytes
+        );
+
+    /// <summary>A state with something of everything.</summary>
+    private static OrdoState CreatePopulatedState(ulong seed)
+    {
+        var workload = new RandomWorkload(seed);
+        var state = new OrdoState(RandomWorkload.Limits);
+        while (
+            state.Position < 200
+            || Math.Min(
+                Math.Min(state.Sequences.Count, state.IdempotencyKeyCount),
+                Math.Min(state.Sessions.Count, state.Sessions.ResponseCount)
+            ) < 2
+            || !state.Topics.List("", 100).Any(topic => topic is { CheckpointOffset: > 0, Consumers.Count: > 0 })
+        )
+        {
+            workload.Observe(state.Apply(workload.NextEncodedCommand()).Result);
+        }
+
+        return state;
+    }
+
+    private static bool IsRejected(byte[] snapshot)
+    {
+        try
+        {
+            SnapshotHelpers.Load(snapshot, RandomWorkload.Limits);
+            return false;
+        }
+        catch (StateCorruptException)
+        {
+            return true;
+        }
+    }
+}

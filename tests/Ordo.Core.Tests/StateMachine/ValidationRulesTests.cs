@@ -1,0 +1,71 @@
+namespace Ordo.StateMachine.Tests;
+
+public sealed class ValidationRulesTests
+{
+    [Theory]
+    [InlineData("a")]
+    [InlineData("invoices.2026:EU_west-1")]
+    public void Accepts_valid_names(string name) => Assert.Null(SequenceName.Validate(name));
+
+    [Theory]
+    [InlineData(null)]
+    [InlineData("")]
+    [InlineData("a b")]
+    [InlineData("a/b")]
+    [InlineData("ä")]
+    [InlineData("a\0")]
+    [InlineData("a\n")]
+    public void Rejects_invalid_names_and_states_the_rule(string? name) =>
+        Assert.Equal(
+            "A sequence name must be 1 to 200 characters out of A-Z a-z 0-9 . _ : -",
+            SequenceName.Validate(name)
+        );
+
+    [Theory]
+    [InlineData("!")]
+    [InlineData("~")]
+    [InlineData("0b7c2f0e-8a55-4a44-9d6f-2f1f4a9f8c11")]
+    public void Accepts_valid_keys(string key) => Assert.Null(IdempotencyKeyRules.Validate(key));
+
+    [Theory]
+    [InlineData(null)]
+    [InlineData("")]
+    [InlineData("a key")]
+    [InlineData("a\u007F")]
+    [InlineData("ключ")]
+    public void Rejects_invalid_keys_and_states_the_rule(string? key) =>
+        Assert.Equal(
+            "A key must be 1 to 200 visible ASCII characters (! to ~, no space).",
+            IdempotencyKeyRules.Validate(key)
+        );
+
+    [Fact]
+    public void Names_and_keys_are_limited_to_200_characters()
+    {
+        Assert.Null(SequenceName.Validate(new string('a', 200)));
+        Assert.NotNull(SequenceName.Validate(new string('a', 201)));
+        Assert.Null(IdempotencyKeyRules.Validate(new string('k', 200)));
+        Assert.NotNull(IdempotencyKeyRules.Validate(new string('k', 201)));
+    }
+
+    [Fact]
+    public void Numeric_arguments_are_accepted_only_within_their_limits()
+    {
+        Assert.All([1L, 100_000], count => Assert.Null(SequenceRules.ValidateCount(count)));
+        Assert.All([0L, -1, 100_001, long.MaxValue], count =>
+            Assert.Equal("A count must be 1 to 100000.", SequenceRules.ValidateCount(count))
+        );
+        Assert.All([0, long.MaxValue], start => Assert.Null(SequenceRules.ValidateStart(start)));
+        Assert.Equal("A start must be 0 to 9223372036854775807.", SequenceRules.ValidateStart(-1));
+        Assert.All([1L, 1_000_000_000], step => Assert.Null(SequenceRules.ValidateStep(step)));
+        Assert.All([0L, 1_000_000_001], step =>
+            Assert.Equal("A step must be 1 to 1000000000.", SequenceRules.ValidateStep(step))
+        );
+        Assert.All([1000L, 30 * StateDriver.DayMs], retentionMs =>
+            Assert.Null(IdempotencyKeyRules.ValidateRetention(retentionMs))
+        );
+        Assert.All([999L, (30 * StateDriver.DayMs) + 1], retentionMs =>
+            Assert.NotNull(IdempotencyKeyRules.ValidateRetention(retentionMs))
+        );
+    }
+}

@@ -1,0 +1,120 @@
+namespace Ordo.Storage.Tests;
+
+public sealed class WalDiskFaultTests
+{
+    [Fact]
+    public void Every_call_fails_after_a_failed_flush()
+    {
+        var disk = new MemoryDisk();
+        using var log = TestLog.Open(disk);
+        log.Write("a"u8);
+        disk.InjectFlushFailure();
+        Assert.Throws<WalFailedException>(log.Flush);
+        AssertFailed(log);
+    }
+
+    [Fact]
+    public void Every_call_fails_after_a_failed_or_short_write()
+    {
+        foreach (var partialBytes in new[] { 0, 1, 31, 32, 40, 72 })
+        {
+            var disk = new MemoryDisk();
+            using var log = TestLog.Open(disk);
+            TestLog.Append(log, TestLog.CreatePayload(1));
+            disk.InjectWriteFailure(partialBytes: partialBytes);
+            Assert.Throws<WalFailedException>(() => log.Write(TestLog.CreatePayload(2)));
+            AssertFailed(log);
+
+            disk.SimulateProcessKill();
+            TestLog.AssertRecords(TestLog.Recover(disk), 1, partialBytes < 72 ? 1UL : 2UL);
+        }
+    }
+
+    [Fact]
+    public void Every_call_fails_after_a_failed_release_or_preallocation()
+    {
+        var disk = TestLog.CreateDisk(records: 100);
+        using var log = TestLog.Open(disk);
+        disk.InjectFlushFailure();
+        Assert.Throws<WalFailedException>(() => log.ReleaseSegmentsBefore(log.ActiveGeneration));
+        AssertFailed(log);
+
+        disk = TestLog.CreateDisk(records: 3);
+        using var secondLog = TestLog.Open(disk);
+        disk.InjectPermanentFailure(0);
+        Assert.Throws<WalFailedException>(() => secondLog.PreallocateSpareSegment());
+        AssertFailed(secondLog);
+    }
+
+    [Fact]
+    public void Record_from_a_failed_flush_is_durable_once_recovered()
+    {
+        SeededTestRunner.Run(100, 100, random =>
+        {
+            var disk = new MemoryDisk();
+            using (var log = TestLog.Open(disk))
+            {
+                TestLog.Append(log, TestLog.CreatePayload(1));
+                log.Write(TestLog.CreatePayload(2));
+                disk.InjectFlushFailure(partialFlushRandom: random);
+                Assert.Throws<WalFailedException>(log.Flush);
+            }
+
+            disk.SimulateProcessKill();
+            var recovered = TestLog.Recover(disk);
+            TestLog.AssertRecords(recovered, 1, 2);
+            disk.SimulatePowerLoss(random);
+            TestLog.AssertRecords(TestLog.Recover(disk), 1, 2);
+        });
+    }
+
+    [Fact]
+    public void Disk_failure_at_any_operation_loses_no_flushed_records()
+    {
+        for (var failAfter = 0; failAfter < 2000; failAfter++)
+        {
+            var disk = new MemoryDisk();
+            disk.InjectPermanentFailure(failAfter);
+            var flushed = WriteUntilFailure(disk, records: 200);
+            disk.SimulateProcessKill();
+            var recovered = TestLog.Recover(disk);
+            Assert.InRange((ulong)recovered.Count, flushed, flushed + 1);
+            TestLog.AssertRecords(recovered, 1, (ulong)recovered.Count);
+            if (flushed == 200)
+            {
+                return;
+            }
+        }
+
+        Assert.Fail("The log never got to its end.");
+    }
+
+    private static ulong WriteUntilFailure(MemoryDisk disk, int records)
+    {
+        var flushed = 0UL;
+        try
+        {
+            using var log = TestLog.Open(disk);
+            while (flushed < (ulong)records)
+            {
+                flushed = TestLog.Append(log, TestLog.CreatePayload(flushed + 1)).RecordNumber;
+                log.PreallocateSpareSegment();
+            }
+        }
+        catch (IOException)
+        {
+            // The moment has come.
+        }
+
+        return flushed;
+    }
+
+    private static void AssertFailed(WriteAheadLog log)
+    {
+        Assert.Throws<WalFailedException>(() => log.Write("b"u8));
+        Assert.Throws<WalFailedException>(log.Flush);
+        Assert.Throws<WalFailedException>(() => log.PreallocateSpareSegment());
+        Assert.Throws<WalFailedException>(() => log.ReleaseSegmentsBefore(2));
+        Assert.False(log.HasCapacityFor(1));
+    }
+}

@@ -1,0 +1,106 @@
+namespace Ordo.Storage.Tests;
+
+public sealed class WalDiskFullTests
+{
+    [Fact]
+    public void Full_disk_is_reported_early_and_leaves_the_reserve()
+    {
+        var disk = new MemoryDisk(capacityBytes: 5000);
+        using var log = TestLog.Open(disk);
+        var written = WriteUntilFull(log);
+        Assert.Equal(SpareSegmentState.DiskFull, log.PreallocateSpareSegment());
+        Assert.False(log.TryEnsureCapacity(40));
+        Assert.Equal((4096 - 64 - 256) / 72, written);
+
+        // The reserve takes what a member needs to go on, until it is at its end too.
+        while (log.TryEnsureCapacity(40, useReserve: true))
+        {
+            TestLog.Append(log, new byte[40]);
+            written++;
+        }
+
+        Assert.Equal((4096 - 64) / 72, written);
+    }
+
+    [Fact]
+    public void Record_that_does_not_fit_is_rejected_and_the_log_stays_usable()
+    {
+        var disk = new MemoryDisk(capacityBytes: 5000);
+        using var log = TestLog.Open(disk);
+        TestLog.Append(log, new byte[2048]);
+        Assert.Throws<DiskFullException>(() => log.Write(new byte[2048]));
+        Assert.Equal(new WalPosition(2, 1), TestLog.Append(log, new byte[100]));
+    }
+
+    [Fact]
+    public void Capacity_returns_when_disk_space_is_freed()
+    {
+        var disk = new MemoryDisk(capacityBytes: 5000);
+        using var log = TestLog.Open(disk);
+        WriteUntilFull(log);
+        Assert.False(log.TryEnsureCapacity(40));
+        disk.CapacityBytes = 9000;
+        Assert.False(log.HasCapacityFor(40));
+        Assert.Equal(SpareSegmentState.Ready, log.PreallocateSpareSegment());
+        Assert.True(log.HasCapacityFor(2048));
+        Assert.Equal(2UL, TestLog.Append(log, new byte[2048]).Generation);
+    }
+
+    [Fact]
+    public void Capacity_returns_when_segments_are_released()
+    {
+        var disk = new MemoryDisk(capacityBytes: 2 * 4096);
+        using var log = TestLog.Open(disk);
+        WriteUntilFull(log);
+        Assert.Equal(2, log.SegmentCount);
+        Assert.False(log.TryEnsureCapacity(2048));
+        log.ReleaseSegmentsBefore(2);
+        Assert.True(log.HasCapacityFor(2048));
+    }
+
+    [Fact]
+    public void Spare_segment_that_does_not_fit_is_deleted()
+    {
+        // Somebody else takes the space between the question for free bytes and the write.
+        var disk = new MemoryDisk();
+        using var log = TestLog.Open(disk, new WalOptions());
+        Assert.Equal(SpareSegmentState.Preallocating, log.PreallocateSpareSegment());
+        Assert.Equal(17 * 1024 * 1024, log.DiskBytes);
+        disk.CapacityBytes = (17 * 1024 * 1024) + 5;
+        Assert.Equal(SpareSegmentState.DiskFull, log.PreallocateSpareSegment());
+        Assert.Equal(["wal-0000000000000001.log"], disk.ListFiles());
+        Assert.Equal(16 * 1024 * 1024, log.DiskBytes);
+    }
+
+    [Fact]
+    public void Creating_a_log_on_a_full_disk_fails_and_can_be_retried()
+    {
+        var disk = new MemoryDisk(capacityBytes: 4000);
+        Assert.Throws<DiskFullException>(() => TestLog.Open(disk));
+        disk.CapacityBytes = 5000;
+        Assert.Empty(TestLog.Recover(disk));
+    }
+
+    [Fact]
+    public void Log_recovers_and_appends_on_a_full_disk()
+    {
+        var disk = TestLog.CreateDisk(records: 3);
+        disk.CapacityBytes = 1;
+        using var log = TestLog.Open(disk, out var recovered);
+        TestLog.AssertRecords(recovered, 1, 3);
+        Assert.True(log.HasCapacityFor(40));
+        Assert.Equal(4UL, TestLog.Append(log, new byte[40]).RecordNumber);
+    }
+
+    private static int WriteUntilFull(WriteAheadLog log)
+    {
+        var written = 0;
+        while (log.TryEnsureCapacity(40))
+        {
+            TestLog.Append(log, new byte[40]);
+            written++;
+        }
+
+        return written;
+    }
+}

@@ -1,0 +1,107 @@
+namespace Ordo.Storage.Tests;
+
+/// <summary>A running log reads again what it has written, and gives up a segment that has lost something.</summary>
+public sealed class WalScrubTests
+{
+    private const string FirstSegment = "wal-0000000000000001.log";
+
+    [Theory]
+    [InlineData(32)]
+    [InlineData(100)]
+    [InlineData(10_000)]
+    public void Scrub_succeeds_while_records_are_appended(int chunkBytes)
+    {
+        var disk = new MemoryDisk();
+        using var log = TestLog.Open(disk);
+        var (scrub, passes) = (log.Scrub(new byte[chunkBytes]).GetEnumerator(), 0);
+        for (var number = 1; number <= 300; number++)
+        {
+            log.Write(TestLog.CreatePayload((ulong)number, number % 3 == 0 ? 0 : 10 * (number % 70)));
+            AdvanceScrub();
+            log.Flush();
+            AdvanceScrub();
+        }
+
+        Assert.InRange(passes, 1, 600);
+        Assert.InRange(log.SegmentCount, 10, 100);
+
+        void AdvanceScrub()
+        {
+            if (!scrub.MoveNext())
+            {
+                passes++;
+                scrub = log.Scrub(new byte[chunkBytes]).GetEnumerator();
+            }
+        }
+    }
+
+    [Fact]
+    public void Scrub_detects_any_changed_byte()
+    {
+        var disk = TestLog.CreateDisk(records: 5);
+        using var log = TestLog.Open(disk);
+        var records = TestLog.ListRecords(disk);
+        for (var offset = 0; offset < records[^1].Offset + 72; offset++)
+        {
+            disk.FlipBits(FirstSegment, offset, 0x20);
+            var exception = Assert.Throws<CorruptLogException>(() => ScrubAll(log));
+            Assert.Equal(
+                (FirstSegment, records.LastOrDefault(record => record.Offset <= offset)?.Offset ?? 0),
+                (exception.FileName, exception.Offset)
+            );
+            Assert.EndsWith(".", exception.Summary, StringComparison.Ordinal);
+            disk.FlipBits(FirstSegment, offset, 0x20);
+        }
+
+        ScrubAll(log);
+    }
+
+    [Fact]
+    public void Scrub_fails_on_a_segment_released_during_the_scan()
+    {
+        var disk = new MemoryDisk();
+        using var log = TestLog.Open(disk);
+        FillSegments(log, segments: 3);
+        using var scrub = log.Scrub(new byte[64]).GetEnumerator();
+        Assert.True(scrub.MoveNext());
+        log.ReleaseSegmentsBefore(3);
+        FillSegments(log, segments: 3);
+        Assert.NotNull(
+            Record.Exception(() =>
+            {
+                while (scrub.MoveNext()) { }
+            })
+        );
+        Assert.DoesNotContain(FirstSegment, disk.ListFiles()); // By which its reader knows that nothing is wrong.
+    }
+
+    [Fact]
+    public void Corrupt_segment_is_rotated_out_and_not_reused()
+    {
+        var disk = new MemoryDisk();
+        using var log = TestLog.Open(disk);
+        TestLog.Append(log, TestLog.CreatePayload(1));
+        log.MarkSegmentCorrupt(FirstSegment);
+        Assert.True(log.IsActiveSegmentCorrupt);
+        Assert.Equal(1UL, TestLog.Append(log, TestLog.CreatePayload(2)).Generation); // No other one is ready.
+        while (log.PreallocateSpareSegment() != SpareSegmentState.Ready) { }
+
+        Assert.Equal(2UL, TestLog.Append(log, TestLog.CreatePayload(3)).Generation);
+        Assert.False(log.IsActiveSegmentCorrupt);
+        log.ReleaseSegmentsBefore(2);
+        Assert.Equal(["wal-0000000000000002.log"], disk.ListFiles());
+    }
+
+    private static void ScrubAll(WriteAheadLog log)
+    {
+        foreach (var _ in log.Scrub(new byte[100])) { }
+    }
+
+    private static void FillSegments(WriteAheadLog log, int segments)
+    {
+        while (log.SegmentCount < segments)
+        {
+            TestLog.Append(log, TestLog.CreatePayload(log.LastRecordNumber + 1, 500));
+        }
+    }
+}

@@ -1,0 +1,93 @@
+using System.Buffers.Binary;
+using Ordo.Primitives;
+
+namespace Ordo.Storage.Tests;
+
+/// <summary>The bytes that docs/FORMATS.md promises. When one of these changes, so does the format's version.</summary>
+public sealed class StorageFormatTests
+{
+    private const string ClusterIdHex = "0F1E2D3C4B5A69788796A5B4C3D2E1F0";
+
+    [Fact]
+    public void Segment_and_record_layout_matches_the_documented_format()
+    {
+        var disk = new MemoryDisk();
+        using (var log = TestLog.Open(disk))
+        {
+            TestLog.Append(log, "first"u8);
+            TestLog.Append(log, "second one"u8);
+        }
+
+        var file = disk.ReadAllBytes("wal-0000000000000001.log");
+        Assert.Equal("4F52444F2D57414C" + "02000000", ToHex(file, 0, 12));
+        Assert.Equal(Crc32C.Compute(file.AsSpan(0, 12)), ReadUInt32(file, 12));
+        Assert.Equal(ClusterIdHex + "02000000", ToHex(file, 16, 20));
+        Assert.Equal(Crc32C.Compute(file.AsSpan(40, 24), Crc32C.Compute(file.AsSpan(0, 36))), ReadUInt32(file, 36));
+        Assert.Equal("0100000000000000" + "0100000000000000" + "0010000000000000", ToHex(file, 40, 24));
+
+        var seed = Crc32C.Compute(1UL, Crc32C.Compute(file.AsSpan(16, 20)));
+        AssertRecord(file, 64, seed, number: 1, "first"u8);
+        AssertRecord(file, 104, seed, number: 2, "second one"u8);
+        Assert.All(file[152..], value => Assert.Equal(0, value));
+    }
+
+    [Fact]
+    public void Snapshot_layout_matches_the_documented_format()
+    {
+        var disk = new MemoryDisk();
+        var state = TestLog.CreatePayload(1, (256 * 1024) + 3);
+        SnapshotStore.Open(disk, TestLog.Identity).Save(0x1234, 5, writer => writer.Write(state));
+        var file = disk.ReadAllBytes("snapshot-0000000000001234-0000000000000005.snap");
+        Assert.Equal("4F52444F534E4150" + "02000000", ToHex(file, 0, 12));
+        Assert.Equal(Crc32C.Compute(file.AsSpan(0, 12)), ReadUInt32(file, 12));
+        Assert.Equal(ClusterIdHex + "02000000", ToHex(file, 16, 20));
+        Assert.Equal(Crc32C.Compute(file.AsSpan(40, 24), Crc32C.Compute(file.AsSpan(0, 36))), ReadUInt32(file, 36));
+        Assert.Equal("3412000000000000" + "0500000000000000" + "0300040000000000", ToHex(file, 40, 24));
+
+        var seed = Crc32C.Compute(5UL, Crc32C.Compute(0x1234UL, Crc32C.Compute(file.AsSpan(16, 20))));
+        var secondBlockOffset = 64 + (256 * 1024) + 4;
+        Assert.Equal(state, file[64..(secondBlockOffset - 4)].Concat(file[secondBlockOffset..(secondBlockOffset + 3)]));
+        Assert.Equal(
+            Crc32C.Compute(file.AsSpan(64, 256 * 1024), Crc32C.Compute(0UL, seed)),
+            ReadUInt32(file, secondBlockOffset - 4)
+        );
+        Assert.Equal(
+            Crc32C.Compute(file.AsSpan(secondBlockOffset, 3), Crc32C.Compute(1UL, seed)),
+            ReadUInt32(file, secondBlockOffset + 3)
+        );
+        Assert.Equal(secondBlockOffset + 3 + 4, file.Length);
+    }
+
+    [Fact]
+    public void Atomic_file_layout_matches_the_documented_format()
+    {
+        var disk = new MemoryDisk();
+        AtomicFile.Save(disk, "boot", [1, 2, 3]);
+        var file = disk.ReadAllBytes("boot");
+        Assert.Equal("4F52444F46494C45" + "02000000", ToHex(file, 0, 12));
+        Assert.Equal(Crc32C.Compute(file.AsSpan(0, 12)), ReadUInt32(file, 12));
+        Assert.Equal("03000000", ToHex(file, 16, 4));
+        Assert.Equal(Crc32C.Compute(file.AsSpan(24), Crc32C.Compute(file.AsSpan(16, 4))), ReadUInt32(file, 20));
+        Assert.Equal("010203", ToHex(file, 24, file.Length - 24));
+    }
+
+    private static void AssertRecord(byte[] file, int offset, uint seed, byte number, ReadOnlySpan<byte> payload)
+    {
+        var paddedLength = (payload.Length + 7) / 8 * 8;
+        Assert.Equal("4F524543", ToHex(file, offset, 4));
+        Assert.Equal(
+            Crc32C.Compute(file.AsSpan(offset + 8, 24), Crc32C.Compute((ulong)offset, seed)),
+            ReadUInt32(file, offset + 4)
+        );
+        Assert.Equal((uint)payload.Length, ReadUInt32(file, offset + 8));
+        Assert.Equal(Crc32C.Compute(file.AsSpan(offset + 32, paddedLength)), ReadUInt32(file, offset + 12));
+        Assert.Equal($"{number:X2}00000000000000{number - 1:X2}00000000000000", ToHex(file, offset + 16, 16));
+        Assert.Equal(payload, file.AsSpan(offset + 32, payload.Length));
+        Assert.All(file[(offset + 32 + payload.Length)..(offset + 32 + paddedLength)], value => Assert.Equal(0, value));
+    }
+
+    private static uint ReadUInt32(byte[] file, int offset) =>
+        BinaryPrimitives.ReadUInt32LittleEndian(file.AsSpan(offset));
+
+    private static string ToHex(byte[] file, int offset, int count) => Convert.ToHexString(file, offset, count);
+}

@@ -1,0 +1,84 @@
+using System.Net.Sockets;
+using System.Text;
+using Ordo.EndToEnd.Tests.Clusters;
+
+namespace Ordo.EndToEnd.Tests;
+
+/// <summary>More clients than there is room for, and clients that leave as they like.</summary>
+public sealed class ClientConnectionTests
+{
+    [Fact]
+    public async Task Members_limited_to_1024_files_keep_serving_with_1500_idle_clients()
+    {
+        using var folder = new TemporaryFolder();
+        var port = MemberPorts.AllocateBasePort(3);
+        await using var up = TestProcess.StartShell(folder.Path, $"ulimit -n 1024; exec ./ordo up --base-port {port}");
+        await up.WaitForOutputLineAsync(line => line.StartsWith("ready", StringComparison.Ordinal));
+        await up.WaitForErrorLineAsync(line => line.Contains("may have 1024 files open", StringComparison.Ordinal));
+        Assert.Single(up.ErrorLines, OrdoServeCluster.IsWarning);
+
+        var clients = await Task.WhenAll(Enumerable.Range(0, 1500).Select(_ => OpenIdleConnectionAsync(port + 10)));
+        await up.WaitForErrorLineAsync(line =>
+            line.Contains("The API port has its 182 connections", StringComparison.Ordinal)
+        );
+        var ids = await TestProcess.RunOrdoAsync(
+            folder.Path,
+            "next",
+            "invoices",
+            "--count",
+            "2",
+            "--server",
+            $"127.0.0.1:{port + 10},{port + 20}"
+        );
+        Assert.Equal(["1", "2"], ids.AssertSuccess());
+        await Eventually.TrueAsync(
+            () => $"182 open connections, not {clients.Count(IsOpen)}",
+            () => Task.FromResult(clients.Count(IsOpen) == 182)
+        );
+        Array.ForEach(clients, client => client.Dispose());
+        Assert.False(up.Exited.IsCompleted);
+    }
+
+    [Fact]
+    public async Task Client_disconnect_during_a_request_logs_no_exception()
+    {
+        await using var cluster = await OrdoUpCluster.StartAsync(1);
+        foreach (var i in Enumerable.Range(0, 20))
+        {
+            using var client = new Socket(SocketType.Stream, ProtocolType.Tcp);
+            await client.ConnectAsync("127.0.0.1", cluster.GetMember(1).ApiPort, TestContext.Current.CancellationToken);
+            var request =
+                $"{(i % 2 == 0 ? "PUT /v1/sequences/a" : "POST /v1/sequences/a/next")} HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nContent-Length: 20\r\nExpect: 100-continue\r\n\r\n";
+            await client.SendAsync(Encoding.ASCII.GetBytes(request), TestContext.Current.CancellationToken);
+            Assert.NotEqual(0, await client.ReceiveAsync(new byte[100], TestContext.Current.CancellationToken)); // The body is asked for: the member waits for it now.
+            client.LingerState = new LingerOption(enable: i % 4 < 2, seconds: 0); // Half of them with a reset.
+        }
+
+        Assert.Equal(0, await cluster.UpProcess.StopAsync()); // What was under way has ended, and is told if it ever is.
+        Assert.DoesNotContain(cluster.UpProcess.ErrorLines, line =>
+            line.Contains("Exception", StringComparison.Ordinal)
+        );
+    }
+
+    private static bool IsOpen(Socket client) => !client.Poll(0, SelectMode.SelectRead) || client.Available > 0;
+
+    /// <summary>A client that has asked something, and keeps its connection.</summary>
+    private static async Task<Socket> OpenIdleConnectionAsync(int port)
+    {
+        var client = new Socket(SocketType.Stream, ProtocolType.Tcp);
+        try
+        {
+            await client.ConnectAsync("127.0.0.1", port, TestContext.Current.CancellationToken);
+            await client.SendAsync(
+                "GET /health/live HTTP/1.1\r\nHost: localhost\r\n\r\n"u8.ToArray(),
+                TestContext.Current.CancellationToken
+            );
+        }
+        catch (SocketException)
+        {
+            // It was one too many, and was told so at once.
+        }
+
+        return client;
+    }
+}

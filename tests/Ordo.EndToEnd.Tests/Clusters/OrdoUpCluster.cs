@@ -1,0 +1,175 @@
+using System.Text.Json;
+
+namespace Ordo.EndToEnd.Tests.Clusters;
+
+/// <summary>A cluster under <c>ordo up --json</c>, with free ports, over a data directory of its own.</summary>
+internal sealed class OrdoUpCluster : IAsyncDisposable
+{
+    private readonly TemporaryFolder _folder = new();
+    private readonly string[] _options;
+    private readonly int _basePort;
+    private readonly int _memberCount;
+
+    private OrdoUpCluster(int members, string[] options)
+    {
+        _memberCount = members;
+        _basePort = MemberPorts.AllocateBasePort(members);
+        _options = options;
+        Members =
+        [
+            .. Enumerable
+                .Range(1, members)
+                .Select(id => new MemberHttpClient(id, $"127.0.0.1:{_basePort + (10 * id)}")),
+        ];
+        UpProcess = StartUpProcess();
+    }
+
+    /// <summary>The members, by number.</summary>
+    public IReadOnlyList<MemberHttpClient> Members { get; }
+
+    /// <summary>The process of <c>ordo up</c> itself.</summary>
+    public TestProcess UpProcess { get; private set; }
+
+    /// <summary>The folder in which <c>ordo-data</c> is.</summary>
+    public string Folder => _folder.Path;
+
+    /// <summary>What tells the client verbs where this cluster is.</summary>
+    public IReadOnlyDictionary<string, string> ClientEnvironment =>
+        new Dictionary<string, string> { ["ORDO_SERVER"] = string.Join(',', Members.Select(member => member.Address)) };
+
+    /// <summary>Starts a new cluster and waits until all its members are ready.</summary>
+    public static Task<OrdoUpCluster> StartAsync(int members = 3, params string[] options) =>
+        TestSetup.RetryAsync(async () =>
+        {
+            var cluster = new OrdoUpCluster(members, options);
+            try
+            {
+                await cluster.WaitUntilReadyAsync();
+                return cluster;
+            }
+            catch
+            {
+                await cluster.StopAndDeleteAsync(waitForPorts: !cluster.UpProcess.Exited.IsCompleted);
+                cluster.UpProcess.ThrowIfPortInUse();
+                throw;
+            }
+        });
+
+    /// <summary>The member of a number.</summary>
+    public MemberHttpClient GetMember(int id) => Members[id - 1];
+
+    /// <summary>
+    /// Starts <c>ordo up</c> over the same data once more, after it has ended, and waits for all members or for some.
+    /// </summary>
+    public async Task RestartAsync(params IReadOnlyList<int> membersToAwait)
+    {
+        await UpProcess.DisposeAsync();
+        UpProcess = StartUpProcess();
+        if (membersToAwait.Count == 0)
+        {
+            await WaitUntilReadyAsync();
+        }
+
+        foreach (var member in membersToAwait)
+        {
+            await Eventually.TrueAsync($"member {member} is ready", GetMember(member).IsReadyAsync);
+        }
+    }
+
+    /// <summary>Runs a client verb against this cluster.</summary>
+    public Task<ProcessResult> RunOrdoAsync(params IReadOnlyList<string> arguments) => RunWithInputAsync("", arguments);
+
+    /// <summary>Runs a client verb that must succeed, and gives what it printed.</summary>
+    public async Task<IReadOnlyList<string>> GetOutputAsync(params IReadOnlyList<string> arguments) =>
+        (await RunOrdoAsync(arguments)).AssertSuccess();
+
+    /// <summary>Runs a client verb with some input.</summary>
+    public Task<ProcessResult> RunWithInputAsync(string input, params IReadOnlyList<string> arguments) =>
+        TestProcess.RunAsync(Folder, Repository.OrdoExecutable, arguments, ClientEnvironment, input);
+
+    /// <summary>The number of the leader, as soon as one says so of itself.</summary>
+    public Task<int> WaitForLeaderAsync() => MemberHttpClient.WaitForLeaderAsync(Members);
+
+    /// <summary>The process of a member, as <c>up</c> last told.</summary>
+    public int GetProcessId(int member)
+    {
+        var processId = 0;
+        foreach (var upEvent in ReadEvents())
+        {
+            processId = upEvent.GetProperty("event").GetString() switch
+            {
+                "started" => upEvent.GetProperty("members")[member - 1].GetProperty("process").GetInt32(),
+                "restarted" when upEvent.GetProperty("member").GetInt32() == member => upEvent
+                    .GetProperty("process")
+                    .GetInt32(),
+                _ => processId,
+            };
+        }
+
+        return processId;
+    }
+
+    /// <summary>The line with which <c>up</c> says that a member which ended can be started again.</summary>
+    public async Task<string> WaitForRestartCommandAsync(int member)
+    {
+        string? line = null;
+        await Eventually.TrueAsync($"the end of member {member}", () =>
+        {
+            var exitEvent = ReadEvents()
+                .LastOrDefault(upEvent =>
+                    upEvent.GetProperty("event").GetString() == "ended"
+                    && upEvent.GetProperty("member").GetInt32() == member
+                );
+            line = exitEvent.ValueKind == JsonValueKind.Undefined ? null : exitEvent.GetProperty("restart").GetString();
+            return line is not null;
+        });
+        return line!;
+    }
+
+    /// <summary>Kills a member's process, as a crash does.</summary>
+    public void KillMember(int member) => UnixProcess.Kill(GetProcessId(member));
+
+    /// <summary>Waits until all members are ready.</summary>
+    public async Task WaitUntilReadyAsync()
+    {
+        await UpProcess.WaitForOutputLineAsync(line => line.Contains("\"ready\"", StringComparison.Ordinal));
+
+        // If a member starts slowly, `up` reports readiness as soon as there is a quorum.
+        foreach (var member in Members)
+        {
+            await Eventually.TrueAsync($"member {member.Id} is ready", member.IsReadyAsync);
+        }
+    }
+
+    /// <inheritdoc/>
+    public ValueTask DisposeAsync() => StopAndDeleteAsync(waitForPorts: true);
+
+    /// <param name="waitForPorts">
+    /// False if <c>up</c> failed to start, because another program may hold one of the ports.
+    /// </param>
+    private async ValueTask StopAndDeleteAsync(bool waitForPorts)
+    {
+        // The members end when `up` ends, and they hold their ports and files until then.
+        await UpProcess.DisposeAsync();
+        if (waitForPorts)
+        {
+            await Eventually.TrueAsync("the end of all members", () => MemberPorts.AreFree(_basePort, _memberCount));
+        }
+
+        foreach (var member in Members)
+        {
+            member.Dispose();
+        }
+
+        _folder.Dispose();
+    }
+
+    private TestProcess StartUpProcess() =>
+        TestProcess.StartOrdo(
+            _folder.Path,
+            ["up", "--json", "--members", $"{_memberCount}", "--base-port", $"{_basePort}", .. _options]
+        );
+
+    private IEnumerable<JsonElement> ReadEvents() =>
+        UpProcess.OutputLines.Select(line => JsonDocument.Parse(line).RootElement);
+}

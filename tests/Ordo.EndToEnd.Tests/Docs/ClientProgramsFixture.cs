@@ -1,0 +1,110 @@
+namespace Ordo.EndToEnd.Tests.Docs;
+
+/// <summary>
+/// The programs of docs/CLIENTS.md, each made once in a folder of its own with the commands of the page.
+/// </summary>
+public sealed class ClientProgramsFixture : IDisposable
+{
+    /// <summary>Succeeds where a language's program can be run; the others need what these tests have anyway.</summary>
+    private static readonly Dictionary<string, string> PrerequisiteChecks = new()
+    {
+        ["Python"] = "python3 -c 'import grpc, google.protobuf, grpc_tools'",
+        ["Node"] = $"command -v node && test -d {GrpcJs.ModulesDirectory}/@grpc/grpc-js",
+        ["Java"] =
+            "command -v javac && command -v protoc && command -v grpc_java_plugin && test -f /usr/share/java/grpc-netty.jar",
+        ["Go"] =
+            "command -v go && command -v protoc && command -v protoc-gen-go-grpc && test -d /usr/share/gocode/src/google.golang.org/grpc",
+    };
+
+    /// <summary>What the distribution installs comes before what somebody put in front of it.</summary>
+    private static readonly string SearchPath = $"/usr/bin:{Environment.GetEnvironmentVariable("PATH")}";
+
+    private readonly Dictionary<string, TemporaryFolder> _buildFolders = [];
+
+    /// <summary>
+    /// Makes a language's program unless that was done before. False where its tools are not installed.
+    /// </summary>
+    internal async Task<bool> TryBuildAsync(ClientsPage.LanguageSection section)
+    {
+        if (_buildFolders.ContainsKey(section.Language))
+        {
+            return true;
+        }
+
+        var folder = new TemporaryFolder();
+        if (
+            PrerequisiteChecks.TryGetValue(section.Language.Split(' ')[^1], out var check)
+            && (await RunAsync(folder.Path, check)).ExitCode != 0
+        )
+        {
+            folder.Dispose();
+            return false;
+        }
+
+        _buildFolders[section.Language] = folder;
+        File.CreateSymbolicLink(Path.Combine(folder.Path, "proto"), Path.Combine(Repository.Root, "proto"));
+        foreach (var file in section.Files)
+        {
+            File.Copy(Path.Combine(Repository.Root, "docs", file), Path.Combine(folder.Path, Path.GetFileName(file)));
+        }
+
+        foreach (var command in section.Commands.SkipLast(1))
+        {
+            if (command == "npm install")
+            {
+                // eng/install-test-deps has installed the packages from a lock file, so the test needs no network.
+                Directory.CreateSymbolicLink(Path.Combine(folder.Path, "node_modules"), GrpcJs.ModulesDirectory);
+            }
+            else
+            {
+                (await RunAsync(folder.Path, command)).AssertSuccess();
+            }
+        }
+
+        return true;
+    }
+
+    /// <summary>
+    /// Starts a language's program, which was made, with the page's last command and perhaps an argument behind it.
+    /// </summary>
+    internal TestProcess Start(ClientsPage.LanguageSection section, string servers, string argument = "")
+    {
+        var command = section.Commands[^1];
+        var folder = _buildFolders[section.Language].Path;
+        if (command.StartsWith("dotnet run", StringComparison.Ordinal))
+        {
+            // It was built with these tests, in their configuration.
+            command = command.Replace(
+                "-c Release",
+                $"--no-build -c {Repository.BuildConfiguration}",
+                StringComparison.Ordinal
+            );
+            folder = Repository.Root;
+        }
+
+        return Start(folder, $"{command} {argument}", servers);
+    }
+
+    /// <inheritdoc/>
+    public void Dispose()
+    {
+        foreach (var folder in _buildFolders.Values)
+        {
+            folder.Dispose();
+        }
+    }
+
+    private static TestProcess Start(string folder, string command, string servers) =>
+        TestProcess.Start(
+            folder,
+            "/bin/bash",
+            ["-c", command],
+            new Dictionary<string, string> { ["PATH"] = SearchPath, ["ORDO_SERVER"] = servers }
+        );
+
+    private static async Task<ProcessResult> RunAsync(string folder, string command)
+    {
+        await using var process = Start(folder, command, servers: "");
+        return await process.WaitForResultAsync();
+    }
+}

@@ -1,0 +1,201 @@
+using System.Text.RegularExpressions;
+using Ordo.EndToEnd.Tests.Clusters;
+
+namespace Ordo.EndToEnd.Tests.Docs;
+
+/// <summary>
+/// What the pages of docs/moving tell a reader to type into the *old* system holds it: typed into the real one, where
+/// that is installed. (What they type into Ordo, all tests of pages try.)
+/// </summary>
+public sealed partial class MigrationGuideTests
+{
+    [Theory]
+    [InlineData("START 7; SELECT setval('invoices_number', 41)", false)]
+    [InlineData("START 41", true)]
+    public async Task Locked_PostgreSQL_sequence_issues_no_more_values(string setupSql, bool isNew)
+    {
+        await using var postgres = await PostgresServer.StartAsync();
+        await postgres.QueryAsync($"CREATE SEQUENCE invoices_number CYCLE {setupSql}");
+        await AssertSequenceLocksAsync(postgres, ReadSqlBlocks("postgresql")[0], "invoices_number", "41", isNew);
+    }
+
+    [Theory]
+    [InlineData("START 100; SELECT setval('\"EntityFrameworkHiLoSequence\"', 4100)", false)]
+    [InlineData("START 4100", true)]
+    public async Task Locked_Entity_Framework_HiLo_sequence_issues_no_more_blocks(string setupSql, bool isNew)
+    {
+        await using var postgres = await PostgresServer.StartAsync();
+        await postgres.QueryAsync($"CREATE SEQUENCE \"EntityFrameworkHiLoSequence\" INCREMENT 100 {setupSql}");
+        await AssertSequenceLocksAsync(
+            postgres,
+            [.. ReadSqlBlocks("hilo")[0].Skip(1)],
+            "\"EntityFrameworkHiLoSequence\"",
+            "4100",
+            isNew
+        );
+    }
+
+    [Fact]
+    public async Task Deleting_a_counter_row_returns_the_start_value()
+    {
+        await using var postgres = await PostgresServer.StartAsync();
+        await postgres.QueryAsync(
+            "CREATE TABLE counters (name text, n bigint); INSERT INTO counters VALUES ('invoices', 41)"
+        );
+        await postgres.QueryAsync(
+            "CREATE TABLE hibernate_unique_key (next_hi int); INSERT INTO hibernate_unique_key VALUES (42)"
+        );
+        Assert.Equal("42", await postgres.QueryAsync(Assert.Single(ReadSqlBlocks("postgresql")[1])));
+        Assert.Equal(
+            "",
+            await postgres.QueryAsync("UPDATE counters SET n = n + 1 WHERE name = 'invoices' RETURNING n")
+        );
+        Assert.Equal("4200", await postgres.QueryAsync(ReadSqlBlocks("hilo")[0][0]));
+    }
+
+    [Fact]
+    public async Task Redis_counter_is_locked_and_read_in_one_command()
+    {
+        Prerequisite.RequirePrograms("redis-server");
+        using var folder = new TemporaryFolder();
+        var port = $"{FreePorts.AllocateTcp()}";
+        await using var server = TestProcess.Start(
+            folder.Path,
+            "/usr/bin/redis-server",
+            ["--port", port, "--bind", "127.0.0.1", "--save", ""]
+        );
+        await Eventually.TrueAsync("Redis answers", async () => await RunRedisCliAsync("PING") == "PONG");
+        await RunRedisCliAsync("SET invoices 41");
+
+        var (documentedCommand, expectedOutput) = ReadExample("redis", "redis> ");
+        Assert.Equal(expectedOutput, await RunRedisCliAsync(documentedCommand));
+        Assert.Contains("not an integer", await RunRedisCliAsync("INCR invoices"), StringComparison.Ordinal);
+
+        async Task<string> RunRedisCliAsync(string command) =>
+            string.Join(
+                '\n',
+                (
+                    await TestProcess.RunAsync(
+                        folder.Path,
+                        "/usr/bin/redis-cli",
+                        ["-p", port, "--no-raw", .. command.Split(' ')]
+                    )
+                ).OutputLines
+            );
+    }
+
+    [Fact]
+    public async Task Etcd_counter_is_locked_and_read_in_one_command()
+    {
+        Prerequisite.RequirePrograms("etcd", "etcdctl");
+        using var folder = new TemporaryFolder();
+        var port = MemberPorts.AllocateBasePort(1);
+        var (clientUrl, peerUrl) = ($"http://127.0.0.1:{port}", $"http://127.0.0.1:{port + 2}");
+        string[] arguments =
+        [
+            "--data-dir",
+            "data",
+            "--listen-client-urls",
+            clientUrl,
+            "--advertise-client-urls",
+            clientUrl,
+            "--listen-peer-urls",
+            peerUrl,
+        ];
+        await using var server = TestProcess.Start(folder.Path, "/usr/bin/etcd", arguments);
+        await Eventually.TrueAsync("etcd answers", async () =>
+            await RunEtcdctlAsync("put counters/invoices 41") == "OK"
+        );
+
+        var (documentedCommand, expectedOutput) = ReadExample("etcd", "$ etcdctl ");
+        var compareAndSwap = "mod(\"counters/invoices\") = \"2\"\n\nput counters/invoices 42\n\n\n"; // Under way: it has read 41 before.
+        Assert.Equal(expectedOutput, await RunEtcdctlAsync(documentedCommand));
+        Assert.StartsWith("FAILURE", await RunEtcdctlAsync("txn", compareAndSwap), StringComparison.Ordinal);
+        Assert.Equal("moved-to-ordo", await RunEtcdctlAsync("get --print-value-only counters/invoices"));
+
+        async Task<string> RunEtcdctlAsync(string command, string input = "")
+        {
+            var environment = new Dictionary<string, string>
+            {
+                ["ETCDCTL_API"] = "3",
+                ["ETCDCTL_ENDPOINTS"] = clientUrl,
+            };
+            return string.Join(
+                '\n',
+                (
+                    await TestProcess.RunAsync(folder.Path, "/usr/bin/etcdctl", command.Split(' '), environment, input)
+                ).OutputLines
+            );
+        }
+    }
+
+    /// <summary>Reads and locks as the page says, with its numbers.</summary>
+    private static async Task AssertSequenceLocksAsync(
+        PostgresServer postgres,
+        IReadOnlyList<string> statements,
+        string sequence,
+        string last,
+        bool isNew
+    )
+    {
+        var (readSql, lockSql) = (statements[0], statements[1]);
+        Assert.Equal($"{last}|{(isNew ? "f" : "t")}", await postgres.QueryAsync(readSql));
+        if (isNew)
+        {
+            Assert.Equal(last, await postgres.QueryAsync($"SELECT nextval('{sequence}')")); // As the page says for this case.
+            Assert.Equal($"{last}|t", await postgres.QueryAsync(readSql));
+        }
+
+        Assert.Equal("", await postgres.QueryAsync(lockSql));
+        Assert.Contains(
+            "reached maximum value",
+            await postgres.QueryAsync($"SELECT nextval('{sequence}')"),
+            StringComparison.Ordinal
+        );
+        var number = NumberRegex().Match(lockSql).Value;
+        Assert.Equal(last, number);
+        Assert.Contains(
+            "cannot be greater",
+            await postgres.QueryAsync(lockSql.Replace(number, $"{int.Parse(number) - 1}", StringComparison.Ordinal)),
+            StringComparison.Ordinal
+        );
+    }
+
+    /// <summary>The blocks marked <c>sql</c>, each as its statements, without comments.</summary>
+    private static List<IReadOnlyList<string>> ReadSqlBlocks(string page) =>
+        [
+            .. SqlBlockRegex()
+                .Matches(ReadPage(page))
+                .Select(block =>
+                    (IReadOnlyList<string>)
+                        [
+                            .. block
+                                .Groups["body"]
+                                .Value.Split('\n')
+                                .Select(line => line.Split("--")[0].Trim())
+                                .Where(line => line.Length > 0),
+                        ]
+                ),
+        ];
+
+    /// <summary>What a page types behind a prompt of the old system, and what that then shows.</summary>
+    private static (string Command, string ReadExample) ReadExample(string page, string prompt)
+    {
+        var block = ReadPage(page).Split("```\n").Single(part => part.StartsWith(prompt, StringComparison.Ordinal));
+        var lines = block.TrimEnd('\n').Split('\n');
+        return (lines[0][prompt.Length..], string.Join('\n', lines[1..]));
+    }
+
+    private static string ReadPage(string page) =>
+        File.ReadAllText(Path.Combine(Repository.Root, "docs", "moving", $"{page}.md")).ReplaceLineEndings("\n");
+
+    [GeneratedRegex(
+        "^```sql\n(?<body>.*?)^```$",
+        RegexOptions.Multiline | RegexOptions.Singleline | RegexOptions.ExplicitCapture,
+        RegexDefaults.TimeoutMs
+    )]
+    private static partial Regex SqlBlockRegex();
+
+    [GeneratedRegex("[0-9]+", RegexOptions.None, RegexDefaults.TimeoutMs)]
+    private static partial Regex NumberRegex();
+}

@@ -1,0 +1,677 @@
+using System.Diagnostics;
+using System.Net;
+using System.Net.Sockets;
+using System.Text.Json.Nodes;
+using Ordo.Client;
+using Ordo.EndToEnd.Tests.Clusters;
+using Ordo.EndToEnd.Tests.ExactlyOnce;
+using Ordo.EndToEnd.Tests.Failover;
+
+namespace Ordo.EndToEnd.Tests;
+
+/// <summary>A cluster whose order comes from an etcd that is there already keeps the same promises.</summary>
+public sealed class EtcdBackendTests
+{
+    private const string Sequence = "once";
+
+    private static readonly Dictionary<string, int> SmallLogSettings = new()
+    {
+        ["snapshotEveryBytes"] = 64 * 1024,
+        ["segmentBytes"] = 9 * 1024 * 1024,
+    };
+
+    [Fact]
+    public async Task IDs_and_reads_stay_consistent_while_members_and_etcd_servers_are_killed()
+    {
+        await using var etcd = await EtcdTestCluster.StartAsync(3);
+        await using var cluster = await OrdoServeCluster.StartAsync(3, SmallLogSettings, cluster =>
+            etcd.ConfigureAsBackend(cluster)
+        );
+        await using var client = new OrdoClient(
+            new OrdoClientOptions
+            {
+                Endpoints = [.. cluster.Members.Select(member => member.Address)],
+                Timeout = Eventually.DefaultTimeout,
+            }
+        );
+        var reads = new int[3];
+        List<LoadCaller> callers =
+        [
+            .. Enumerable.Range(0, 6).Select(number => HttpCallerFactory.Create(number, cluster.Members, Sequence)),
+            .. Enumerable
+                .Range(0, 24)
+                .Select(_ => new LoadCaller(async _ => (await client.GetSequence(Sequence).NextAsync(), 0))),
+            .. cluster.Members.Select(member => new LoadCaller(_ => NextAndReadAsync(member))),
+        ];
+        using var stop = new CancellationTokenSource();
+        var callerTasks = callers.ConvertAll(caller => Task.Run(() => caller.RunAsync(stop.Token)));
+        try
+        {
+            foreach (var member in cluster.Members)
+            {
+                await cluster.KillAsync(member.Id);
+                await etcd.KillAsync(member.Id - 1); // One of them leads.
+                await WaitForAllCallersToProgressAsync();
+                await etcd.RunEtcdctlAsync("put", "somebody-else", "writes, too");
+                await etcd.RunEtcdctlAsync("compact", $"{await etcd.GetRevisionAsync()}");
+                etcd.Start(member.Id - 1);
+                cluster.StartMember(member.Id);
+                await cluster.WaitUntilReadyAsync();
+                await WaitForAllCallersToProgressAsync();
+            }
+
+            await Task.WhenAll(Enumerable.Range(0, 3).Select(etcd.KillAsync));
+            Enumerable.Range(0, 3).ToList().ForEach(etcd.Start);
+            await WaitForAllCallersToProgressAsync();
+            await Eventually.TrueAsync("the log is cut", etcd.IsLogTrimmedAsync);
+            await Eventually.TrueAsync("each member has been read often", () =>
+                callerTasks.Exists(task => task.IsFaulted) || reads.Min() >= 20
+            );
+        }
+        finally
+        {
+            await stop.CancelAsync();
+        }
+
+        await Task.WhenAll(callerTasks);
+        var history = new CallHistory([.. callers.SelectMany(caller => caller.Calls)]);
+        history.AssertGapFree();
+        history.AssertRealTimeOrder();
+        Assert.Equal(
+            history.Count + 1,
+            await client.GetSequence(Sequence).NextAsync(TestContext.Current.CancellationToken)
+        );
+
+        async Task WaitForAllCallersToProgressAsync()
+        {
+            var now = Stopwatch.GetTimestamp();
+            await Eventually.TrueAsync("each caller has a new id", () =>
+                callerTasks.Exists(task => task.IsFaulted)
+                || callers.TrueForAll(caller => caller.LastCallStartedAt > now)
+            );
+            await Task.WhenAll(callerTasks.Where(task => task.IsFaulted));
+        }
+
+        async Task<(long, int)> NextAndReadAsync(MemberHttpClient reader)
+        {
+            var id = await client.GetSequence(Sequence).NextAsync();
+            if (await reader.TrySendAsync(HttpMethod.Get, $"v1/sequences/{Sequence}") is { IsRetryable: false } read)
+            {
+                Assert.True(
+                    read.Json.GetProperty("last").GetInt64() >= id,
+                    $"After id {id} member {reader.Id} says {read.Body}"
+                );
+                reads[reader.Id - 1]++;
+            }
+
+            return (id, 0);
+        }
+    }
+
+    [Fact]
+    public async Task Up_bootstraps_on_etcd_and_resumes_after_a_restart()
+    {
+        await using var etcd = await EtcdTestCluster.StartAsync();
+        await using var cluster = await OrdoUpCluster.StartAsync(3, "--order", "etcd", "--etcd", etcd.Addresses);
+        Assert.Equal(["1"], await cluster.GetOutputAsync("next", Sequence));
+        Assert.Equal(["1"], await cluster.GetOutputAsync("topic", "publish", "news", "hello"));
+        Assert.NotEmpty(await etcd.RunEtcdctlAsync("get", "--prefix", "--keys-only", "ordo/log/"));
+        await cluster.RestartAsync();
+        Assert.Equal(2, (await cluster.GetMember(3).NextAsync(Sequence)).FirstId);
+        Assert.Equal(
+            ["1\thello"],
+            await cluster.GetOutputAsync("topic", "read", "news", "--server", cluster.GetMember(2).Address)
+        );
+    }
+
+    [Fact]
+    public async Task Member_reads_the_log_when_its_watch_revision_is_compacted()
+    {
+        await using var etcd = await EtcdTestCluster.StartAsync();
+        await using var cluster = await OrdoServeCluster.StartAsync(2, prepare: cluster =>
+            etcd.ConfigureAsBackend(cluster)
+        );
+        var requests = await RequestReplayer.OpenAsync(cluster.GetMember(1), Sequence);
+        await requests.SendNewAsync(cluster.Members);
+        UnixProcess.Suspend(cluster.GetProcess(2).Id);
+        await etcd.KillAsync(0); // Or the news would wait in its socket.
+        etcd.Start(0);
+        await cluster.WaitUntilReadyAsync(1);
+        await requests.SendNewAsync([cluster.GetMember(1)]);
+        await etcd.RunEtcdctlAsync("compact", $"{await etcd.GetRevisionAsync()}");
+        UnixProcess.Resume(cluster.GetProcess(2).Id);
+        await cluster.WaitUntilReadyAsync(2);
+        await requests.AssertRetriesReturnSameIdsAsync([cluster.GetMember(2)]);
+    }
+
+    [Fact]
+    public async Task Retries_return_the_same_IDs_after_member_and_etcd_crashes()
+    {
+        await using var etcd = await EtcdTestCluster.StartAsync(3);
+        await using var cluster = await OrdoServeCluster.StartAsync(3, prepare: cluster =>
+            etcd.ConfigureAsBackend(cluster)
+        );
+        var requests = await RequestReplayer.OpenAsync(cluster.GetMember(1), Sequence);
+        await requests.SendNewAsync(cluster.Members);
+        await requests.AssertRetriesReturnSameIdsAsync(cluster.Members);
+
+        await cluster.KillAsync(2);
+        await etcd.KillAsync(0);
+        await requests.AssertRetriesReturnSameIdsAsync([cluster.GetMember(1), cluster.GetMember(3)]);
+        cluster.StartMember(2);
+        await cluster.WaitUntilReadyAsync();
+        await requests.SendNewAsync(cluster.Members);
+
+        await etcd.KillAsync(1); // No majority is left.
+        var response = await cluster.GetMember(1).NextAsync(Sequence, "lost");
+        Assert.True(response.IsRetryable, response.Body);
+        etcd.Start(0);
+        etcd.Start(1);
+        await cluster.WaitUntilReadyAsync();
+        await requests.AssertRetriesReturnSameIdsAsync(cluster.Members);
+        await requests.AssertKeyReuseRejectedAsync(cluster.Members);
+
+        await Task.WhenAll(cluster.Members.Select(member => cluster.KillAsync(member.Id)));
+        cluster.Members.ToList().ForEach(member => cluster.StartMember(member.Id));
+        await cluster.WaitUntilReadyAsync();
+        await requests.AssertRetriesReturnSameIdsAsync(cluster.Members);
+        Assert.Equal(requests.IssuedIdCount + 1, (await cluster.GetMember(2).NextAsync(Sequence, "lost")).FirstId);
+    }
+
+    [Fact]
+    public async Task Log_is_trimmed_after_snapshots_and_a_restarted_member_catches_up()
+    {
+        await using var etcd = await EtcdTestCluster.StartAsync();
+        await using var cluster = await OrdoServeCluster.StartAsync(3, SmallLogSettings, cluster =>
+            etcd.ConfigureAsBackend(cluster)
+        );
+        var requests = await RequestReplayer.OpenAsync(cluster.GetMember(1), Sequence);
+        await requests.SendNewAsync(cluster.Members);
+        await etcd.RunEtcdctlAsync("put", "somebody-else", "writes, too");
+        await FillUntilLogTrimmedAsync(etcd, cluster);
+
+        await cluster.KillAsync(3);
+        await requests.SendNewAsync([cluster.GetMember(1), cluster.GetMember(2)]);
+        await etcd.RunEtcdctlAsync("compact", $"{await etcd.GetRevisionAsync()}"); // By somebody else, who knows nothing of members.
+        cluster.StartMember(3);
+        await cluster.WaitUntilReadyAsync();
+        await requests.AssertRetriesReturnSameIdsAsync(cluster.Members);
+        await requests.AssertKeyReuseRejectedAsync(cluster.Members);
+    }
+
+    [Fact]
+    public async Task Replacement_member_receives_a_snapshot_from_a_peer()
+    {
+        await using var etcd = await EtcdTestCluster.StartAsync();
+        var configPath = "";
+        await using var cluster = await OrdoServeCluster.StartAsync(
+            4,
+            SmallLogSettings,
+            membersToStart: 3,
+            prepare: cluster =>
+            {
+                etcd.ConfigureAsBackend(cluster);
+                configPath = Path.Combine(cluster.Folder, "ordo.json");
+                SetMembers([1, 2, 3]);
+            }
+        );
+        var requests = await RequestReplayer.OpenAsync(cluster.GetMember(1), Sequence);
+        await requests.SendNewAsync(cluster.Members.Take(3).ToList());
+        await FillUntilLogTrimmedAsync(etcd, cluster);
+
+        await Task.WhenAll(cluster.KillAsync(1), cluster.KillAsync(2), cluster.KillAsync(3)); // The disk of the third one is lost.
+        SetMembers([1, 2, 4]);
+        new[] { 1, 2, 4 }.ToList().ForEach(member => cluster.StartMember(member));
+        await cluster.WaitUntilReadyAsync(1, 2, 4);
+        IReadOnlyList<MemberHttpClient> members = [cluster.GetMember(4), cluster.GetMember(1), cluster.GetMember(2)];
+        await requests.AssertRetriesReturnSameIdsAsync(members);
+        await requests.SendNewAsync(members);
+        Assert.Empty(await etcd.RunEtcdctlAsync("get", "--prefix", "--keys-only", "ordo/snapshot/"));
+
+        void SetMembers(int[] members)
+        {
+            if (!File.Exists($"{configPath}.all"))
+            {
+                File.Copy(configPath, $"{configPath}.all");
+            }
+
+            var file = JsonNode.Parse(File.ReadAllText($"{configPath}.all"))!;
+            var all = file["cluster"]!["members"]!.AsArray();
+            all.Where(member => !members.Contains((int)member!["id"]!)).ToList().ForEach(member => all.Remove(member));
+            File.WriteAllText(configPath, file.ToJsonString());
+        }
+    }
+
+    [Fact]
+    public async Task Etcd_rollback_is_detected_before_an_ID_is_reissued()
+    {
+        await using var etcd = await EtcdTestCluster.StartAsync();
+        await using var cluster = await OrdoServeCluster.StartAsync(3, prepare: cluster =>
+            etcd.ConfigureAsBackend(cluster)
+        );
+        await cluster.GetMember(1).NextAsync(Sequence);
+        await etcd.RunEtcdctlAsync("snapshot", "save", "old");
+        await cluster.GetMember(1).NextAsync(Sequence);
+        await cluster.GetMember(3).SendAsync(HttpMethod.Get, $"v1/sequences/{Sequence}"); // It has the second one, too.
+        await cluster.GetProcess(3).StopAsync();
+        Assert.NotEmpty(Directory.GetFiles(cluster.GetDataDirectory(3), "*.snap")); // It leaves no log behind.
+        await etcd.RestoreAsync("old");
+        Assert.Equal(1, await cluster.GetProcess(1).WaitForExitAsync());
+        Assert.Contains("it was set back to an older snapshot", cluster.GetErrorLines(1)[^1], StringComparison.Ordinal);
+        foreach (var member in new[] { 1, 3, 3 }) // Whatever starts them again, they have not forgotten.
+        {
+            Assert.Equal(1, await cluster.StartMember(member).WaitForExitAsync());
+            Assert.Contains(
+                "it was set back to an older snapshot",
+                cluster.GetErrorLines(member)[^1],
+                StringComparison.Ordinal
+            );
+        }
+
+        // What it has goes on below another prefix.
+        await cluster.KillAsync(2);
+        Directory.Delete(cluster.GetDataDirectory(2), recursive: true);
+        Directory.Delete(cluster.GetDataDirectory(3), recursive: true);
+        await RecoverAsync(etcd, cluster);
+        foreach (var member in cluster.Members)
+        {
+            cluster.StartMember(member.Id);
+            await cluster.WaitUntilReadyAsync(member.Id);
+        }
+
+        Assert.Equal(13, (await cluster.GetMember(3).NextAsync(Sequence)).FirstId);
+        Assert.Equal(14, (await cluster.GetMember(1).NextAsync(Sequence)).FirstId);
+    }
+
+    [Fact]
+    public async Task Recovery_after_an_etcd_rollback_includes_the_entries_left_in_etcd()
+    {
+        await using var etcd = await EtcdTestCluster.StartAsync();
+        await using var cluster = await OrdoServeCluster.StartAsync(1, prepare: cluster =>
+            etcd.ConfigureAsBackend(cluster)
+        );
+        await cluster.GetMember(1).NextAsync(Sequence, count: 50);
+        await etcd.RunEtcdctlAsync("snapshot", "save", "old");
+        await cluster.GetMember(1).NextAsync(Sequence);
+        var newestBatch = (await etcd.RunEtcdctlAsync("get", "--prefix", "--keys-only", "ordo/log/")).Last(line =>
+            line.Length > 0
+        )["ordo/log/".Length..];
+        await Eventually.TrueAsync("the member has noted its newest batch", () =>
+            File.ReadAllText(Path.Combine(cluster.GetDataDirectory(1), "etcd"))
+                .Contains(newestBatch, StringComparison.Ordinal)
+        );
+        await cluster.KillAsync(1);
+        await etcd.RestoreAsync("old");
+        Assert.Equal(1, await cluster.StartMember(1).WaitForExitAsync());
+
+        await RecoverAsync(etcd, cluster);
+        cluster.StartMember(1);
+        await cluster.WaitUntilReadyAsync();
+        Assert.Equal(61, (await cluster.GetMember(1).NextAsync(Sequence)).FirstId);
+    }
+
+    [Fact]
+    public async Task Invalid_address_or_prefix_is_rejected_before_anything_is_written()
+    {
+        using var folder = new TemporaryFolder();
+        (await TestProcess.RunOrdoAsync(folder.Path, "up", "--order", "etcd", "--etcd", "localhost")).AssertSingleError(
+            2,
+            "--etcd is 'localhost'; allowed: host:port"
+        );
+        Assert.Empty(Directory.GetFileSystemEntries(folder.Path));
+        await using var cluster = await OrdoServeCluster.StartAsync(1, membersToStart: 0);
+        foreach (var prefix in new[] { "team", "team/log/" })
+        {
+            var result = await TestProcess.RunOrdoAsync(
+                cluster.Folder,
+                "serve",
+                "--member",
+                "1",
+                "--order",
+                "etcd",
+                "--etcd",
+                "127.0.0.1:1",
+                "--set",
+                $"etcd:prefix={prefix}"
+            );
+            result.AssertSingleError(2, "a text that ends with /");
+        }
+    }
+
+    [Fact]
+    public async Task Full_etcd_fails_requests_with_a_hint_until_it_is_compacted()
+    {
+        await using var etcd = await EtcdTestCluster.StartAsync();
+        await using var cluster = await OrdoServeCluster.StartAsync(1, prepare: cluster =>
+            etcd.ConfigureAsBackend(cluster, ("maxBytes", 16 * 1024 * 1024))
+        );
+        MemberResponse? response = null;
+        await Eventually.TrueAsync("commands are refused", async () =>
+        {
+            await Task.WhenAll(
+                Enumerable
+                    .Range(0, 50)
+                    .Select(number =>
+                        etcd.RunEtcdctlAsync("put", $"somebody-else-{number % 2}", new string('x', 100_000))
+                    )
+            );
+            response = await cluster.GetMember(1).NextAsync(Sequence);
+            return response.Status == HttpStatusCode.ServiceUnavailable;
+        });
+        Assert.Contains("--auto-compaction-retention", response!.Body, StringComparison.Ordinal);
+        await etcd.RunEtcdctlAsync("del", "--prefix", "somebody-else");
+        await etcd.RunEtcdctlAsync("compact", $"{await etcd.GetRevisionAsync()}");
+        await Eventually.TrueAsync("commands are taken again", async () =>
+            (await cluster.GetMember(1).NextAsync(Sequence)).Status == HttpStatusCode.OK
+        );
+    }
+
+    [Fact]
+    public async Task Authenticates_to_etcd_with_a_certificate_and_a_user()
+    {
+        await using var etcd = await EtcdTestCluster.StartAsync(isSecure: true);
+        await etcd.EnableAuthAsync("root:everything", "ordo:secret", prefix: "team/");
+        await using var cluster = await OrdoServeCluster.StartAsync(2, prepare: cluster =>
+            etcd.ConfigureAsBackend(
+                cluster,
+                ("prefix", "team/"),
+                ("user", "ordo:secret"),
+                ("authority", etcd.CertificatePath),
+                ("certificate", etcd.CertificatePath),
+                ("key", etcd.KeyPath)
+            )
+        );
+        Assert.Equal(1, (await cluster.GetMember(1).NextAsync(Sequence)).FirstId);
+        Assert.Equal(2, (await cluster.GetMember(2).NextAsync(Sequence)).FirstId);
+        await cluster.KillAsync(1);
+        var result = await TestProcess.RunOrdoAsync(
+            cluster.Folder,
+            "serve",
+            "--member",
+            "1",
+            "--set",
+            "etcd:user=ordo:wrong"
+        );
+        Assert.Equal(1, result.ExitCode);
+        Assert.Contains("authentication failed", result.ErrorLines[^1], StringComparison.Ordinal);
+        Assert.Contains("(etcd:user)", result.ErrorLines[^1], StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Embedded_member_can_use_the_etcd_backend()
+    {
+        await using var etcd = await EtcdTestCluster.StartAsync();
+        using var folder = new TemporaryFolder();
+        var settings = new Dictionary<string, string>
+        {
+            ["Ordo__order"] = "etcd",
+            ["Ordo__etcd__servers"] = etcd.Addresses,
+            ["Count"] = "2",
+            ["Every"] = "00:00:00.01",
+        };
+        string[] arguments = ["--contentRoot", folder.Path];
+        Assert.Equal(
+            ["ticket 1", "ticket 2"],
+            FilterTicketLines(
+                (
+                    await TestProcess.RunAsync(
+                        folder.Path,
+                        Repository.GetExecutablePath("Worker", "Worker"),
+                        arguments,
+                        settings
+                    )
+                ).AssertSuccess()
+            )
+        );
+        Assert.Equal(
+            ["ticket 3", "ticket 4"],
+            FilterTicketLines(
+                (
+                    await TestProcess.RunAsync(
+                        folder.Path,
+                        Repository.GetExecutablePath("Worker", "Worker"),
+                        arguments,
+                        settings
+                    )
+                ).AssertSuccess()
+            )
+        );
+
+        static IEnumerable<string> FilterTicketLines(IEnumerable<string> lines) =>
+            lines.Where(line => line.StartsWith("ticket", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task Changed_prefix_or_backend_is_detected_at_startup()
+    {
+        await using var etcd = await EtcdTestCluster.StartAsync();
+        await using var cluster = await OrdoServeCluster.StartAsync(1, prepare: cluster =>
+            etcd.ConfigureAsBackend(cluster)
+        );
+        await cluster.GetMember(1).NextAsync(Sequence);
+        await cluster.KillAsync(1);
+        var result = await TestProcess.RunOrdoAsync(
+            cluster.Folder,
+            "serve",
+            "--member",
+            "1",
+            "--set",
+            "etcd:prefix=other/"
+        );
+        Assert.Equal(1, result.ExitCode);
+        Assert.Contains(
+            "this is another etcd, or another prefix (etcd:prefix)",
+            result.ErrorLines[^1],
+            StringComparison.Ordinal
+        );
+        (
+            await TestProcess.RunOrdoAsync(
+                cluster.Folder,
+                "serve",
+                "--member",
+                "1",
+                "--set",
+                "order=members",
+                "--set",
+                "etcd:servers="
+            )
+        ).AssertSingleError(1, "comes from an etcd: start it with --order etcd");
+    }
+
+    [Fact]
+    public async Task Second_cluster_cannot_use_the_same_prefix()
+    {
+        await using var etcd = await EtcdTestCluster.StartAsync();
+        await using var cluster = await OrdoServeCluster.StartAsync(1, prepare: cluster =>
+            etcd.ConfigureAsBackend(cluster)
+        );
+        await cluster.KillAsync(1);
+        var result = await TestProcess.RunOrdoAsync(
+            cluster.Folder,
+            "serve",
+            "--member",
+            "1",
+            "--data",
+            "another",
+            "--bootstrap"
+        );
+        Assert.Equal(1, result.ExitCode);
+        Assert.Contains(
+            "Give each cluster a prefix of its own (etcd:prefix)",
+            result.ErrorLines[^1],
+            StringComparison.Ordinal
+        );
+
+        // The first member of the other cluster is somewhere else, and the second one is not there yet.
+        var basePort = MemberPorts.AllocateBasePort(2);
+        var members =
+            $$"""[{"id":1,"address":"127.0.0.1","apiPort":{{basePort}},"peerPort":{{basePort + 1}},"data":"a"},{"id":2,"address":"127.0.0.1","apiPort":{{basePort + 2}},"peerPort":{{basePort + 3}},"data":"b"}]""";
+        File.WriteAllText(
+            Path.Combine(cluster.Folder, "other.json"),
+            $$"""{"cluster":{"members":{{members}} },"order":"etcd","etcd":{"servers":"{{etcd.Addresses}}"} }"""
+        );
+        var second = await TestProcess.RunOrdoAsync(
+            cluster.Folder,
+            "serve",
+            "--config",
+            "other.json",
+            "--member",
+            "2",
+            "--bootstrap"
+        );
+        Assert.Equal(1, second.ExitCode);
+        Assert.Contains(
+            $"and the list of members here says 127.0.0.1:{basePort + 1}",
+            second.ErrorLines[^1],
+            StringComparison.Ordinal
+        );
+    }
+
+    [Fact]
+    public async Task Member_with_a_mistyped_prefix_does_not_bootstrap_while_its_peer_runs()
+    {
+        await using var etcd = await EtcdTestCluster.StartAsync();
+        await using var cluster = await OrdoServeCluster.StartAsync(
+            2,
+            prepare: starting => etcd.ConfigureAsBackend(starting),
+            membersToStart: 1
+        );
+        cluster.Configure("etcd", new JsonObject { ["servers"] = etcd.Addresses, ["prefix"] = "mistyped/" });
+        cluster.StartMember(2);
+        await Eventually.TrueAsync("member 2 reports its peer", () =>
+            cluster
+                .GetErrorLines(2)
+                .Any(line => line.Contains("member 1 already belongs to one", StringComparison.Ordinal))
+        );
+        Assert.False(await cluster.GetMember(2).IsReadyAsync());
+        Assert.Equal(1, (await cluster.GetMember(1).NextAsync("invoices")).FirstId);
+    }
+
+    [Fact]
+    public async Task Member_does_not_bootstrap_while_a_peer_is_unresponsive()
+    {
+        await using var etcd = await EtcdTestCluster.StartAsync();
+        await using var cluster = await OrdoServeCluster.StartAsync(
+            2,
+            prepare: starting => etcd.ConfigureAsBackend(starting),
+            membersToStart: 0
+        );
+        using var stalledPeer = new TcpListener(IPAddress.Loopback, cluster.GetMember(2).PeerPort);
+        stalledPeer.Start();
+        cluster.StartMember(1);
+        await Eventually.TrueAsync("member 1 reports its peer", () =>
+            cluster.GetErrorLines(1).Any(line => line.Contains("member 2 may belong to one", StringComparison.Ordinal))
+        );
+        Assert.False(await cluster.GetMember(1).IsReadyAsync());
+
+        stalledPeer.Stop();
+        await cluster.WaitUntilReadyAsync(1);
+    }
+
+    [Fact]
+    public async Task Unreachable_etcd_and_missing_cluster_are_reported_in_log_and_response()
+    {
+        await using var etcd = await EtcdTestCluster.StartAsync();
+        await etcd.KillAsync(0);
+        await using var cluster = await OrdoServeCluster.StartAsync(
+            2,
+            prepare: cluster => etcd.ConfigureAsBackend(cluster),
+            membersToStart: 0
+        );
+        await using var waitingMember = TestProcess.StartOrdo(cluster.Folder, "serve", "--member", "2");
+        await AssertReportedAsync("whether etcd:servers is right");
+        etcd.Start(0);
+        await AssertReportedAsync("See whether etcd:prefix is right");
+        cluster.StartMember(1);
+        await Eventually.TrueAsync("member 2 is ready", cluster.GetMember(2).IsReadyAsync);
+
+        async Task AssertReportedAsync(string message)
+        {
+            await waitingMember.WaitForErrorLineAsync(line => line.Contains(message, StringComparison.Ordinal));
+            var response = await cluster.GetMember(2).NextAsync(Sequence);
+            Assert.Equal(HttpStatusCode.ServiceUnavailable, response.Status);
+            Assert.Contains(message, response.Body, StringComparison.Ordinal);
+        }
+    }
+
+    [Fact]
+    public async Task Rolled_back_data_directory_is_rejected()
+    {
+        await using var etcd = await EtcdTestCluster.StartAsync();
+        await using var cluster = await OrdoServeCluster.StartAsync(1, prepare: cluster =>
+            etcd.ConfigureAsBackend(cluster)
+        );
+        await cluster.KillAsync(1);
+        (await TestProcess.RunAsync(cluster.Folder, "cp", ["-r", cluster.GetDataDirectory(1), "copy"])).AssertSuccess();
+        for (var start = 0; start < 2; start++)
+        {
+            cluster.StartMember(1);
+            await cluster.WaitUntilReadyAsync();
+            await cluster.KillAsync(1);
+        }
+
+        var result = await TestProcess.RunOrdoAsync(cluster.Folder, "serve", "--member", "1", "--data", "copy");
+        Assert.Equal(1, result.ExitCode);
+        Assert.Contains("an older copy of the directory of member 1", result.ErrorLines[^1], StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Recovery_retains_idempotency_keys_when_cluster_time_lags_the_wall_clock()
+    {
+        await using var etcd = await EtcdTestCluster.StartAsync();
+        await using var cluster = await OrdoServeCluster.StartAsync(1, prepare: cluster =>
+            etcd.ConfigureAsBackend(cluster)
+        );
+        await cluster.KillAsync(1);
+        await etcd.RunEtcdctlAsync("put", "ordo/clock", "1000000"); // As after years in which no member ran.
+        cluster.StartMember(1);
+        await cluster.WaitUntilReadyAsync();
+        Assert.Equal(1, (await cluster.GetMember(1).NextAsync(Sequence, "kept")).FirstId);
+        await cluster.GetProcess(1).StopAsync();
+
+        await RecoverAsync(etcd, cluster);
+        cluster.StartMember(1);
+        await cluster.WaitUntilReadyAsync();
+        Assert.Equal(12, (await cluster.GetMember(1).NextAsync(Sequence)).FirstId);
+        Assert.Equal(1, (await cluster.GetMember(1).NextAsync(Sequence, "kept")).FirstId);
+    }
+
+    /// <summary>Keeps three members busy until all have a snapshot, and what it covers has left etcd.</summary>
+    private static Task FillUntilLogTrimmedAsync(EtcdTestCluster etcd, OrdoServeCluster cluster) =>
+        Eventually.TrueAsync("the log is cut", async () =>
+        {
+            await Task.WhenAll(
+                Enumerable
+                    .Range(0, 100)
+                    .Select(number =>
+                        cluster
+                            .Members[number % 3]
+                            .NextAsync(new string('n', 200), $"{Guid.NewGuid():N}".PadRight(200, 'k'))
+                    )
+            );
+            return await etcd.IsLogTrimmedAsync();
+        });
+
+    /// <summary>Has what the first member holds go on below another prefix, ten ids further.</summary>
+    private static async Task RecoverAsync(EtcdTestCluster etcd, OrdoServeCluster cluster)
+    {
+        Directory.Move(cluster.GetDataDirectory(1), $"{cluster.Folder}/left");
+        etcd.ConfigureAsBackend(cluster, ("prefix", "again/"));
+        (
+            await TestProcess.RunOrdoAsync(
+                cluster.Folder,
+                "cluster",
+                "recover",
+                "left",
+                "--config",
+                "ordo.json",
+                "--member",
+                "1",
+                "--data",
+                cluster.GetDataDirectory(1),
+                "--advance",
+                "10"
+            )
+        ).AssertSuccess();
+    }
+}

@@ -1,0 +1,106 @@
+using System.Net;
+using Ordo.EndToEnd.Tests.Clusters;
+
+namespace Ordo.EndToEnd.Tests.ExactlyOnce;
+
+/// <summary>A request that can be told from all others, and the ids it got first.</summary>
+/// <param name="Headers">Its key, or its session and number.</param>
+/// <param name="FirstId">The first id it got.</param>
+/// <param name="Count">How many ids it asks for.</param>
+internal sealed record RecordedRequest((string Name, string Value)[] Headers, long FirstId, int Count);
+
+/// <summary>Sends requests with keys and with session numbers, and sends them all again to every member.</summary>
+internal sealed class RequestReplayer(string sequence, long session)
+{
+    private readonly List<RecordedRequest> _requests = [];
+
+    /// <summary>The number of the session's request to be sent next.</summary>
+    private int _nextRequestNumber = 1;
+
+    /// <summary>How many ids all requests together have got.</summary>
+    public int IssuedIdCount => _requests.Sum(request => request.Count);
+
+    /// <summary>Opens a session through a member.</summary>
+    public static async Task<RequestReplayer> OpenAsync(MemberHttpClient member, string sequence)
+    {
+        var response = await member.SendAsync(HttpMethod.Post, "v1/sessions");
+        Assert.Equal(HttpStatusCode.Created, response.Status);
+        return new RequestReplayer(sequence, response.Json.GetProperty("session").GetInt64());
+    }
+
+    /// <summary>Sends new requests of both kinds through each member, for one id and for more.</summary>
+    public async Task SendNewAsync(IEnumerable<MemberHttpClient> members)
+    {
+        foreach (var member in members)
+        {
+            for (var count = 1; count <= 4; count++)
+            {
+                await SendNewAsync(member, count, CreateIdempotencyKeyHeaders());
+                await SendNewAsync(member, count, CreateSessionHeaders());
+            }
+        }
+    }
+
+    /// <summary>Headers with a key of their own.</summary>
+    public static (string, string)[] CreateIdempotencyKeyHeaders() => [("Idempotency-Key", $"key-{Guid.NewGuid():N}")];
+
+    /// <summary>Headers with the session's next number.</summary>
+    public (string, string)[] CreateSessionHeaders() =>
+        [("Ordo-Session", $"{session}"), ("Ordo-Request", $"{_nextRequestNumber++}"), ("Ordo-Lowest-Awaited", "1")];
+
+    /// <summary>Sends every request again to some members; each must give the ids it gave first.</summary>
+    public async Task AssertRetriesReturnSameIdsAsync(IEnumerable<MemberHttpClient> members)
+    {
+        foreach (var member in members)
+        {
+            foreach (var request in _requests)
+            {
+                var response = await SendAsync(member, request.Count, request.Headers);
+                Assert.True(
+                    response.Status == HttpStatusCode.OK,
+                    $"Member {member.Id}, {string.Join(", ", request.Headers)}: {response.Body}"
+                );
+                Assert.Equal(request.FirstId, response.FirstId);
+                Assert.Equal(request.FirstId + request.Count - 1, response.Json.GetProperty("last").GetInt64());
+            }
+        }
+    }
+
+    /// <summary>
+    /// Requests IDs from a member. Like a real client, it repeats the request with the same headers while the cluster
+    /// is unavailable or the outcome is unknown.
+    /// </summary>
+    public async Task<MemberResponse> SendAsync(MemberHttpClient member, int count, (string, string)[] headers)
+    {
+        MemberResponse? response = null;
+        await Eventually.TrueAsync(
+            () => $"a final response from member {member.Id}, not {response}",
+            async () =>
+            {
+                response = await member.SendAsync(
+                    HttpMethod.Post,
+                    $"v1/sequences/{sequence}/next?count={count}",
+                    headers
+                );
+                return !response.IsRetryable;
+            }
+        );
+        return response!;
+    }
+
+    /// <summary>Sends every key again with another count; each must be refused by each member.</summary>
+    public async Task AssertKeyReuseRejectedAsync(IEnumerable<MemberHttpClient> members)
+    {
+        foreach (var member in members)
+        {
+            foreach (var request in _requests.Where(request => request.Headers.Length == 1))
+            {
+                var response = await SendAsync(member, request.Count + 1, request.Headers);
+                Assert.Equal(HttpStatusCode.UnprocessableEntity, response.Status);
+            }
+        }
+    }
+
+    private async Task SendNewAsync(MemberHttpClient member, int count, (string, string)[] headers) =>
+        _requests.Add(new RecordedRequest(headers, (await SendAsync(member, count, headers)).FirstId, count));
+}

@@ -1,0 +1,231 @@
+using System.Diagnostics;
+using Ordo.Client;
+using Ordo.EndToEnd.Tests.Clusters;
+
+namespace Ordo.EndToEnd.Tests.Failover;
+
+/// <summary>What Ordo is for: ids without a gap while leaders are killed.</summary>
+public sealed class FailoverTests
+{
+    private const string Sequence = "invoices";
+    private const int CallersPerMember = 4;
+    private const int ClientLibraryCallerCount = 48;
+
+    /// <summary>
+    /// No timed test: far above the bar of 1 s, which the figures that are told are held against; only callers that
+    /// hang meet this.
+    /// </summary>
+    private static readonly TimeSpan MaxFailoverTime = TimeSpan.FromSeconds(30);
+
+    private static readonly TimeSpan KillInterval = TimeSpan.FromSeconds(1);
+
+    [Fact]
+    public async Task IDs_stay_consecutive_across_leader_kills_and_a_full_cluster_crash()
+    {
+        var (killCount, idCount) = TestRun.Tier == TestTier.All ? (20, 100_000) : (3, 1_000);
+        await using var cluster = await OrdoUpCluster.StartAsync(3, "--processes", "--restart");
+        var startedAt = Stopwatch.GetTimestamp();
+        var callers = Enumerable
+            .Range(0, cluster.Members.Count * CallersPerMember)
+            .Select(number => HttpCallerFactory.Create(number, cluster.Members, Sequence))
+            .ToList();
+        var (history, kills) = await RunLoadWhileKillingLeadersAsync(cluster, callers, killCount, idCount);
+        var elapsed = Stopwatch.GetElapsedTime(startedAt);
+
+        SaveLog("main-job.log", cluster, history, kills);
+        history.AssertGapFree();
+        history.AssertRealTimeOrder();
+        var next = await CrashAndRestartAllAsync(cluster);
+        Assert.Equal(history.Count + 1, next);
+
+        var failoverTimes = kills
+            .Select(kill => history.GetFailoverTime(kill.KilledAt, kill.ExitedAt))
+            .Order()
+            .ToList();
+        var (median, worst) = (
+            failoverTimes[failoverTimes.Count / 2].TotalMilliseconds,
+            failoverTimes[^1].TotalMilliseconds
+        );
+        MeasurementLog.Write(
+            "main-job.txt",
+            [
+                $"main job: {history.Count} ids, {killCount} leader kills, {3 * CallersPerMember} callers on 3 members, {elapsed.TotalSeconds:0} s",
+                $"main job: every id 1 to {history.Count} once, in real-time order; after a kill of all members the next id is {next}",
+                $"main job: gap until the next id: median {median:0} ms, worst {worst:0} ms (bars: 500 ms, 1000 ms)",
+                $"main job: calls: median {history.MedianLatency.TotalMilliseconds:0.0} ms, longest {history.MaxLatency.TotalMilliseconds:0} ms, "
+                    + $"{history.RetriedCount} had to ask again",
+            ]
+        );
+        Assert.True(failoverTimes[^1] < MaxFailoverTime, $"The longest gap was {failoverTimes[^1]}.");
+    }
+
+    [Fact]
+    [Tier(TestTier.Default)]
+    public async Task Client_library_calls_do_not_fail_when_leaders_are_killed()
+    {
+        var (killCount, idCount) = TestRun.Tier == TestTier.All ? (20, 1_000_000) : (2, 10_000);
+        await using var cluster = await OrdoUpCluster.StartAsync(3, "--processes", "--restart");
+        await using var first = CreateClient(cluster, 0);
+        await using var second = CreateClient(cluster, 1);
+        await using var third = CreateClient(cluster, 2);
+        IOrdoClient[] clients = [first, second, third];
+        var callers = Enumerable
+            .Range(0, ClientLibraryCallerCount)
+            .Select(number => CreateClientLibraryCaller(clients[number % 3], number))
+            .ToList();
+        var (history, kills) = await RunLoadWhileKillingLeadersAsync(cluster, callers, killCount, idCount);
+
+        history.AssertGapFree();
+        history.AssertRealTimeOrder();
+        SaveLog("client-job.log", cluster, history, kills);
+        var failoverTimes = kills
+            .Select(kill => history.GetFailoverTime(kill.KilledAt, kill.ExitedAt))
+            .Order()
+            .ToList();
+        MeasurementLog.Write(
+            "client-job.txt",
+            [
+                $"client library: {history.Count} ids, {killCount} leader kills, {ClientLibraryCallerCount} callers over 3 clients: each id once, in real-time order, no call failed",
+                $"client library: gap until the next id: median {failoverTimes[failoverTimes.Count / 2].TotalMilliseconds:0} ms, worst {failoverTimes[^1].TotalMilliseconds:0} ms; "
+                    + $"calls: median {history.MedianLatency.TotalMilliseconds:0.0} ms, longest {history.MaxLatency.TotalMilliseconds:0} ms",
+            ]
+        );
+        Assert.True(failoverTimes[^1] < MaxFailoverTime, $"The longest gap was {failoverTimes[^1]}.");
+    }
+
+    private static OrdoClient CreateClient(OrdoUpCluster cluster, int memberIndex) =>
+        new(
+            new OrdoClientOptions
+            {
+                Endpoints = [$"127.0.0.1:{cluster.Members[memberIndex].ApiPort}"],
+                Timeout = Eventually.DefaultTimeout,
+            }
+        );
+
+    /// <summary>
+    /// A caller without a key: nothing but the library's session keeps its ids from being given twice. Some of its
+    /// calls are cancelled, and their ids are known all the same.
+    /// </summary>
+    private static LoadCaller CreateClientLibraryCaller(IOrdoClient client, int number)
+    {
+        var sequence = client.GetSequence(Sequence);
+        return new LoadCaller(async n =>
+        {
+            if ((n + number) % 64 != 0)
+            {
+                return (await sequence.NextAsync(), 0);
+            }
+
+            using var cancel = new CancellationTokenSource();
+            var call = sequence.NextAsync(cancel.Token);
+            await Task.Yield();
+            await cancel.CancelAsync();
+            try
+            {
+                return (await call, 0);
+            }
+            catch (OrdoCanceledException exception)
+            {
+                return ((await exception.Outcome).First, 1);
+            }
+            catch (OperationCanceledException)
+            {
+                return (await sequence.NextAsync(), 1); // None was given.
+            }
+        });
+    }
+
+    /// <summary>Has all callers ask until the leader was killed so many times and so many ids were given.</summary>
+    private static async Task<(CallHistory History, IReadOnlyList<LeaderKill> Kills)> RunLoadWhileKillingLeadersAsync(
+        OrdoUpCluster cluster,
+        List<LoadCaller> callers,
+        int killCount,
+        int idCount
+    )
+    {
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
+        var callerTasks = callers.Select(caller => Task.Run(() => caller.RunAsync(stop.Token))).ToList();
+        var kills = new List<LeaderKill>();
+        try
+        {
+            while (kills.Count < killCount)
+            {
+                await WaitWhileLoadRunsAsync(callers, KillInterval);
+                kills.Add(await KillLeaderAsync(cluster));
+            }
+
+            await WaitWhileLoadRunsAsync(callers, KillInterval);
+            await Eventually.TrueAsync(
+                $"{idCount} ids",
+                () => callers.Sum(caller => caller.Count) >= idCount,
+                TimeSpan.FromMinutes(5)
+            );
+        }
+        finally
+        {
+            await stop.CancelAsync();
+        }
+
+        await Task.WhenAll(callerTasks);
+        return (new CallHistory([.. callers.SelectMany(caller => caller.Calls)]), kills);
+    }
+
+    /// <summary>Kills the leader, and returns when it has been started again and has caught up.</summary>
+    private static async Task<LeaderKill> KillLeaderAsync(OrdoUpCluster cluster)
+    {
+        var leader = await cluster.WaitForLeaderAsync();
+        var process = cluster.GetProcessId(leader);
+        var (killedAt, wallClockTime) = (Stopwatch.GetTimestamp(), DateTimeOffset.UtcNow);
+        UnixProcess.Kill(process);
+        await Eventually.TrueAsync($"member {leader} is gone", () => UnixProcess.HasExited(process));
+        var kill = new LeaderKill(leader, killedAt, Stopwatch.GetTimestamp(), wallClockTime);
+        await Eventually.TrueAsync($"member {leader} runs again", () => cluster.GetProcessId(leader) != process);
+        await Eventually.TrueAsync($"member {leader} has caught up", cluster.GetMember(leader).IsReadyAsync);
+        return kill;
+    }
+
+    /// <summary>Lets the callers go on for some time: until one has an id that it asked for after that.</summary>
+    private static Task WaitWhileLoadRunsAsync(List<LoadCaller> callers, TimeSpan duration)
+    {
+        var deadline = Stopwatch.GetTimestamp() + (long)(duration.TotalSeconds * Stopwatch.Frequency);
+        return Eventually.TrueAsync($"callers go on for {duration}", () =>
+            callers.Exists(caller => caller.LastCallStartedAt > deadline)
+        );
+    }
+
+    private static async Task<long> CrashAndRestartAllAsync(OrdoUpCluster cluster)
+    {
+        var processes = cluster.Members.Select(member => cluster.GetProcessId(member.Id)).ToList();
+        UnixProcess.Suspend(cluster.UpProcess.Id); // While it is stopped, it neither restarts nor reaps its members.
+        processes.ForEach(UnixProcess.Kill);
+        UnixProcess.Kill(cluster.UpProcess.Id);
+        await Eventually.TrueAsync("all ports are free", () => MemberPorts.AreFree(cluster.Members));
+        await cluster.RestartAsync();
+        return (await cluster.GetMember(2).NextAsync(Sequence)).FirstId;
+    }
+
+    /// <summary>
+    /// What the members said of themselves, and the kills among it: for whoever wants to know what made a gap long.
+    /// </summary>
+    private static void SaveLog(
+        string name,
+        OrdoUpCluster cluster,
+        CallHistory history,
+        IReadOnlyList<LeaderKill> kills
+    )
+    {
+        var killLines = kills.Select(kill =>
+            $"{kill.WallClockTime:yyyy-MM-dd'T'HH:mm:ss.fff'Z'} member {kill.KilledMember} is killed: "
+            + $"{history.GetFailoverTime(kill.KilledAt, kill.ExitedAt).TotalMilliseconds:0} ms to the next id"
+        );
+        var lines = cluster.UpProcess.ErrorLines.Concat(killLines).Order(StringComparer.Ordinal);
+        File.WriteAllLines(Path.Combine(Repository.Root, "artifacts", name), lines);
+    }
+
+    /// <summary>One kill of a leader.</summary>
+    /// <param name="KilledMember">The member.</param>
+    /// <param name="KilledAt">When, in ticks of the stopwatch.</param>
+    /// <param name="ExitedAt">When its process was seen to be gone: calls that began later were not served by it.</param>
+    /// <param name="WallClockTime">When, by the clock that the members' logs show.</param>
+    private sealed record LeaderKill(int KilledMember, long KilledAt, long ExitedAt, DateTimeOffset WallClockTime);
+}

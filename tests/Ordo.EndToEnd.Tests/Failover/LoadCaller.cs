@@ -1,0 +1,65 @@
+using System.Diagnostics;
+
+namespace Ordo.EndToEnd.Tests.Failover;
+
+/// <summary>One id that a caller got.</summary>
+/// <param name="Id">The id.</param>
+/// <param name="StartedAt">When the caller asked first, in ticks of the stopwatch.</param>
+/// <param name="CompletedAt">When it had the id.</param>
+/// <param name="Retries">How often it had to ask again.</param>
+internal readonly record struct CallRecord(long Id, long StartedAt, long CompletedAt, int Retries);
+
+/// <summary>
+/// Asks for one id at a time until it is told to stop; <paramref name="requestNextId"/> gets the number of the call, and gives
+/// the id and how often it had to ask again.
+/// </summary>
+internal sealed class LoadCaller(Func<int, Task<(long Id, int Retries)>> requestNextId)
+{
+    private readonly List<CallRecord> _calls = [];
+    private readonly Lock _lock = new();
+    private long _lastCallStartedAt;
+
+    /// <summary>How many ids it has.</summary>
+    public int Count
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return _calls.Count;
+            }
+        }
+    }
+
+    /// <summary>When the newest call began that has its id.</summary>
+    public long LastCallStartedAt => Volatile.Read(ref _lastCallStartedAt);
+
+    /// <summary>All ids so far, in the order it got them.</summary>
+    public IReadOnlyList<CallRecord> Calls
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return [.. _calls];
+            }
+        }
+    }
+
+    /// <summary>Asks until it is told to stop, and then to the end of its last call.</summary>
+    public async Task RunAsync(CancellationToken stop)
+    {
+        for (var n = 1; !stop.IsCancellationRequested; n++)
+        {
+            var startedAt = Stopwatch.GetTimestamp();
+            var (id, retries) = await requestNextId(n);
+            var call = new CallRecord(id, startedAt, Stopwatch.GetTimestamp(), retries);
+            lock (_lock)
+            {
+                _calls.Add(call);
+            }
+
+            Volatile.Write(ref _lastCallStartedAt, call.StartedAt);
+        }
+    }
+}

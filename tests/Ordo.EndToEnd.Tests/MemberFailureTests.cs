@@ -1,0 +1,47 @@
+using System.Text.Json.Nodes;
+using Ordo.EndToEnd.Tests.Clusters;
+
+namespace Ordo.EndToEnd.Tests;
+
+/// <summary>How members notice that another one is gone, or that they lack what they need themselves.</summary>
+public sealed class MemberFailureTests
+{
+    /// <summary>Below the election time-out of these members: only the closed connections can have told them.</summary>
+    private static readonly TimeSpan FailoverTimeout = TimeSpan.FromSeconds(9);
+
+    [Fact]
+    public async Task New_leader_is_elected_before_the_election_timeout_after_a_crash()
+    {
+        await using var cluster = await OrdoServeCluster.StartAsync(3, prepare: ConfigureLongElectionTimeout);
+        var leader = await cluster.WaitForLeaderAsync();
+        Assert.All(cluster.Members, member =>
+            Assert.DoesNotContain(cluster.GetErrorLines(member.Id), OrdoServeCluster.IsWarning)
+        );
+
+        await cluster.KillAsync(leader);
+        var others = cluster.Members.Where(member => member.Id != leader).ToList();
+        var newLeader = await MemberHttpClient
+            .WaitForLeaderAsync(others)
+            .WaitAsync(FailoverTimeout, TestContext.Current.CancellationToken);
+        Assert.Equal(1, (await cluster.GetMember(newLeader).NextAsync("invoices")).FirstId);
+    }
+
+    [Fact]
+    public async Task Member_with_a_missing_log_exits_and_the_others_keep_serving()
+    {
+        await using var cluster = await OrdoServeCluster.StartAsync(3);
+        await cluster.KillAsync(3);
+        foreach (var file in Directory.GetFiles(cluster.GetDataDirectory(3), "wal-*"))
+        {
+            File.Delete(file);
+        }
+
+        var process = cluster.StartMember(3);
+        Assert.Equal(1, await process.WaitForExitAsync());
+        Assert.Contains("its log is gone. Put the files back", process.ErrorLines[^1], StringComparison.Ordinal);
+        Assert.Equal(1, (await cluster.GetMember(1).NextAsync("invoices")).FirstId);
+    }
+
+    private static void ConfigureLongElectionTimeout(OrdoServeCluster cluster) =>
+        cluster.Configure("election", new JsonObject { ["timeoutMinMs"] = 10_000, ["timeoutMaxMs"] = 11_000 });
+}

@@ -1,0 +1,268 @@
+using System.Text.Json.Nodes;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Logging;
+using Ordo.EndToEnd.Tests.Clusters;
+
+namespace Ordo.EndToEnd.Tests;
+
+/// <summary>Members come and go while others give numbers.</summary>
+public sealed class MembershipTests
+{
+    [Theory]
+    [InlineData("", 3)]
+    [InlineData("orders", 1)] // There an empty directory takes itself for the lost one at first.
+    public async Task Replace_and_restart_recover_a_member_that_lost_its_disk(string name, int members)
+    {
+        await using var cluster = await OrdoServeCluster.StartAsync(3, prepare: cluster =>
+            SetClusterName(cluster, name)
+        );
+        for (var id = 1; id <= members; id++)
+        {
+            var numbers = Enumerable
+                .Range(1, 3)
+                .Select(async number => (await cluster.GetMember(number).NextAsync("invoices")).FirstId);
+            Assert.Equal(3, (await Task.WhenAll(numbers)).Distinct().Count());
+            await cluster.KillAsync(id);
+            Directory.Delete(cluster.GetDataDirectory(id), recursive: true);
+
+            // With two members left, a stall of either one ends the term. The command is idempotent, so it is repeated.
+            ProcessResult? replaced = null;
+            await Eventually.TrueAsync(
+                () => $"member {id} is replaced: {string.Join(" | ", replaced!.ErrorLines)}",
+                async () => (replaced = await RunClusterCommandAsync(cluster, "replace", $"{id}")).ExitCode == 0
+            );
+            Assert.StartsWith(
+                $"member {id} is awaited: start it with an empty directory",
+                Assert.Single(replaced!.OutputLines),
+                StringComparison.Ordinal
+            );
+            cluster.StartMember(id);
+            await cluster.WaitUntilVoterAsync(id);
+        }
+
+        Assert.Equal((3 * members) + 1, (await cluster.GetMember(2).NextAsync("invoices")).FirstId);
+    }
+
+    [Fact]
+    public async Task New_member_joins_as_a_learner_is_promoted_and_is_removed()
+    {
+        await using var cluster = await OrdoServeCluster.StartAsync(
+            4,
+            prepare: cluster =>
+            {
+                // The commands below are sent once, and only to members 1 to 3, so the leader must not change.
+                cluster.Configure("election", new JsonObject { ["timeoutMinMs"] = 3000, ["timeoutMaxMs"] = 4000 });
+                LimitInitialMembers(cluster, count: 3);
+            },
+            membersToStart: 3
+        );
+        Assert.Equal(1, (await cluster.GetMember(1).NextAsync("invoices")).FirstId);
+        var address = $"127.0.0.1:{cluster.GetMember(4).PeerPort}";
+        (await RunClusterCommandAsync(cluster, "add", address)).AssertSingleError(1, $"No member answers at {address}");
+
+        cluster.StartMember(4, bootstrap: false);
+        await Eventually.TrueAsync("member 4 has found the cluster", () =>
+            IsRejectedByMember4Async(cluster, $"ordo cluster add {address}")
+        );
+        Assert.StartsWith(
+            "member 4 is a learner",
+            Assert.Single((await RunClusterCommandAsync(cluster, "add", address, "--learner")).OutputLines),
+            StringComparison.Ordinal
+        );
+        await cluster.WaitUntilReadyAsync(4);
+        Assert.Equal(2, (await cluster.GetMember(4).NextAsync("invoices")).FirstId);
+        (await RunClusterCommandAsync(cluster, "add", address)).AssertSingleError(
+            1,
+            "Member 4 belongs to the cluster already"
+        );
+        Assert.StartsWith(
+            "member 4 votes",
+            Assert.Single((await RunClusterCommandAsync(cluster, "promote", "4")).OutputLines),
+            StringComparison.Ordinal
+        );
+
+        (await RunClusterCommandAsync(cluster, "replace", "4")).AssertSingleError(
+            1,
+            "is there with its directory: there is nothing to replace"
+        );
+        (await RunClusterCommandAsync(cluster, "remove", "9")).AssertSingleError(
+            1,
+            "There is no member 9; the cluster has 1, 2, 3, 4."
+        );
+        Assert.StartsWith(
+            "member 4 was removed",
+            Assert.Single((await RunClusterCommandAsync(cluster, "remove", "4")).OutputLines),
+            StringComparison.Ordinal
+        );
+        await Eventually.TrueAsync("member 4 knows", () =>
+            IsRejectedByMember4Async(cluster, "was removed from the cluster")
+        );
+        Assert.Equal(3, (await cluster.GetMember(1).NextAsync("invoices")).FirstId);
+    }
+
+    [Fact]
+    public async Task Promote_reports_the_new_role_even_if_the_first_server_lags()
+    {
+        await using var follower = await StartFakeMemberAsync(Results.StatusCode(503), roleOfMember4: "learner");
+        await using var leader = await StartFakeMemberAsync(
+            Results.Json(new { member = 4 }),
+            roleOfMember4: "follower"
+        );
+        var servers = $"{follower.Urls.Single()},{leader.Urls.Single()}";
+
+        var promoted = await TestProcess.RunOrdoAsync(
+            Path.GetTempPath(),
+            "cluster",
+            "promote",
+            "4",
+            "--server",
+            servers
+        );
+
+        Assert.Equal(["member 4 votes"], promoted.AssertSuccess());
+
+        static async Task<WebApplication> StartFakeMemberAsync(IResult responseToChange, string roleOfMember4)
+        {
+            var builder = WebApplication.CreateSlimBuilder();
+            builder.Logging.ClearProviders();
+            builder.WebHost.UseUrls($"http://127.0.0.1:{FreePorts.AllocateTcp()}");
+            var member = builder.Build();
+            member.MapPost("/v1/cluster/members", () => responseToChange);
+            member.MapGet("/v1/cluster", () =>
+                new { leader = 2, members = new[] { new { id = 4, role = roleOfMember4 } } }
+            );
+            await member.StartAsync();
+            return member;
+        }
+    }
+
+    [Fact]
+    public async Task Member_rejoins_after_changing_its_address()
+    {
+        await using var cluster = await OrdoServeCluster.StartAsync(3);
+        await cluster.KillAsync(3);
+        var newPort = MemberPorts.AllocateBasePort(1);
+        var path = Path.Combine(cluster.Folder, "ordo.json");
+        var file = JsonNode.Parse(await File.ReadAllTextAsync(path, TestContext.Current.CancellationToken))!;
+        var entry = file["cluster"]!["members"]![2]!;
+        (entry["apiPort"], entry["peerPort"]) = (newPort, newPort + 2);
+        await File.WriteAllTextAsync(
+            Path.Combine(cluster.Folder, "ordo-all.json"),
+            file.ToJsonString(),
+            TestContext.Current.CancellationToken
+        );
+
+        cluster.StartMember(3, bootstrap: false);
+        using var movedMember = new MemberHttpClient(3, $"127.0.0.1:{newPort}");
+        await Eventually.TrueAsync("the member is ready where it is now", movedMember.IsReadyAsync);
+        Assert.Equal(1, (await movedMember.NextAsync("invoices")).FirstId);
+        var leader = await MemberHttpClient.WaitForLeaderAsync([
+            cluster.GetMember(1),
+            cluster.GetMember(2),
+            movedMember,
+        ]);
+        await cluster.KillAsync(leader == 1 ? 2 : 1); // From now on it is needed.
+        Assert.Equal(2, (await movedMember.NextAsync("invoices")).FirstId);
+    }
+
+    [Fact]
+    public async Task TLS_is_enabled_by_a_rolling_restart_and_then_required()
+    {
+        await using var cluster = await OrdoServeCluster.StartAsync(3);
+        (await TestProcess.RunOrdoAsync(cluster.Folder, "certs", "dev", "--out", "certs")).AssertSuccess();
+        var path = Path.Combine(cluster.Folder, "ordo.json");
+        var file = JsonNode.Parse(await File.ReadAllTextAsync(path, TestContext.Current.CancellationToken))!;
+        file["tls"] = new JsonObject
+        {
+            ["certificate"] = "certs/member.pem",
+            ["key"] = "certs/member.key",
+            ["authority"] = "certs/authority.pem",
+        };
+        await File.WriteAllTextAsync(
+            Path.Combine(cluster.Folder, "ordo-all.json"),
+            file.ToJsonString(),
+            TestContext.Current.CancellationToken
+        );
+        var environment = new Dictionary<string, string>
+        {
+            ["SSL_CERT_FILE"] = Path.Combine(cluster.Folder, "certs", "authority.pem"),
+        };
+        for (var id = 1; id <= 3; id++)
+        {
+            await cluster.KillAsync(id);
+            cluster.StartMember(id, bootstrap: false);
+            await Eventually.TrueAsync($"member {id} listens", () =>
+                cluster.GetErrorLines(id).Any(line => line.Contains("listens at", StringComparison.Ordinal))
+            );
+            var next = await TestProcess.RunAsync(
+                cluster.Folder,
+                Repository.OrdoExecutable,
+                ["next", "invoices", "--server", $"https://{cluster.GetMember(id).Address}"],
+                environment
+            );
+            Assert.Equal([$"{id}"], next.AssertSuccess());
+        }
+
+        await cluster.KillAsync(1);
+        cluster.StartMember(1); // Without its certificate nobody talks to it any more.
+        await Eventually.TrueAsync("it is told why", () =>
+            cluster
+                .GetErrorLines(1)
+                .Any(line => line.Contains("speak TLS only: set tls:authority", StringComparison.Ordinal))
+        );
+    }
+
+    [Fact]
+    public async Task Rejects_removing_the_only_voter()
+    {
+        await using var cluster = await OrdoServeCluster.StartAsync(1);
+        (await RunClusterCommandAsync(cluster, "remove", "1")).AssertSingleError(
+            1,
+            "Member 1 has the only vote. Add another member first."
+        );
+        Assert.Equal(1, (await cluster.GetMember(1).NextAsync("invoices")).FirstId);
+    }
+
+    private static Task<ProcessResult> RunClusterCommandAsync(
+        OrdoServeCluster cluster,
+        string command,
+        params string[] arguments
+    ) =>
+        TestProcess.RunOrdoAsync(
+            cluster.Folder,
+            [
+                "cluster",
+                command,
+                .. arguments,
+                "--server",
+                string.Join(',', cluster.Members.Where(member => member.Id < 4).Select(member => member.Address)),
+            ]
+        );
+
+    private static async Task<bool> IsRejectedByMember4Async(OrdoServeCluster cluster, string reason) =>
+        await cluster.GetMember(4).TryNextAsync("invoices") is { } response
+        && response.Body.Contains(reason, StringComparison.Ordinal);
+
+    private static void SetClusterName(OrdoServeCluster cluster, string name)
+    {
+        var path = Path.Combine(cluster.Folder, "ordo.json");
+        var file = JsonNode.Parse(File.ReadAllText(path))!;
+        file["cluster"]!["name"] = name;
+        File.WriteAllText(path, file.ToJsonString());
+    }
+
+    /// <summary>
+    /// Who forms the cluster knows only the first members; the last one has a file of its own that names all.
+    /// </summary>
+    private static void LimitInitialMembers(OrdoServeCluster cluster, int count)
+    {
+        var path = Path.Combine(cluster.Folder, "ordo.json");
+        var fullConfig = File.ReadAllText(path);
+        File.WriteAllText(Path.Combine(cluster.Folder, "ordo-all.json"), fullConfig);
+        var file = JsonNode.Parse(fullConfig)!;
+        file["cluster"]!["members"]!.AsArray().RemoveAt(count);
+        File.WriteAllText(path, file.ToJsonString());
+    }
+}

@@ -1,0 +1,147 @@
+using System.Runtime.InteropServices;
+
+namespace Ordo.EndToEnd.Tests.MultiHost;
+
+/// <summary>
+/// Machines on this one: each has the programs of this one's distribution, and a systemd, files, processes and an
+/// address of its own, 10.0.0.1 for the first.
+/// </summary>
+internal sealed class MultiHostTestbed : IAsyncDisposable
+{
+    private const string SystemdPath = "/usr/lib/systemd/systemd";
+
+    /// <summary>What a machine needs of <c>/etc</c> for a user to be added.</summary>
+    private static readonly string[] AccountFiles =
+    [
+        "passwd",
+        "group",
+        "shadow",
+        "gshadow",
+        "login.defs",
+        "nsswitch.conf",
+    ];
+
+    private readonly TemporaryFolder _hostRoots = new();
+    private readonly string _cgroupPath;
+    private readonly TestProcess _supervisor;
+
+    private MultiHostTestbed(string cgroupRoot, int count)
+    {
+        _cgroupPath = Directory
+            .CreateDirectory(Path.Combine(cgroupRoot, $"ordo-test-{Environment.ProcessId}"))
+            .FullName;
+        foreach (var host in Enumerable.Range(1, count))
+        {
+            var etc = Directory.CreateDirectory(Path.Combine(_hostRoots[$"{host}"], "etc")).FullName;
+            Directory.CreateDirectory(Path.Combine(etc, "systemd", "system"));
+            Directory.CreateDirectory(GetHomeDirectory(host));
+            File.WriteAllText(Path.Combine(etc, "machine-id"), "");
+            foreach (var file in AccountFiles.Where(file => File.Exists($"/etc/{file}")))
+            {
+                File.Copy($"/etc/{file}", Path.Combine(etc, file));
+            }
+        }
+
+        string[] unshareOptions = ["--fork", "--kill-child", "--pid", "--net", "--mount"];
+        var script = Path.Combine(Repository.Root, "tests", "Ordo.EndToEnd.Tests", "MultiHost", "machines.sh");
+        var runtime = Path.GetFullPath(Path.Combine(RuntimeEnvironment.GetRuntimeDirectory(), "../../.."));
+        _supervisor = TestProcess.Start(
+            "/",
+            "/usr/bin/unshare",
+            [
+                .. unshareOptions,
+                "/bin/bash",
+                script,
+                _hostRoots.Path,
+                _cgroupPath,
+                $"{count}",
+                Path.GetDirectoryName(Repository.OrdoExecutable)!,
+                runtime,
+            ]
+        );
+    }
+
+    /// <summary>
+    /// What is typed to start <c>ordo</c> as it was built, in a file that can be installed anywhere on a machine.
+    /// </summary>
+    public static string LauncherScript { get; } =
+        $"#!/bin/sh\nDOTNET_ROOT=/opt/dotnet exec /opt/ordo/{Path.GetFileName(Repository.OrdoExecutable)} \"$@\"\n";
+
+    /// <summary>Starts some; skips the test where that cannot be.</summary>
+    public static async Task<MultiHostTestbed> StartAsync(int count)
+    {
+        var cgroupRoot = File.ReadLines("/proc/mounts")
+            .Select(line => line.Split(' '))
+            .FirstOrDefault(mount => mount[2] == "cgroup2")
+            ?[1];
+        Prerequisite.Require(
+            Environment.IsPrivilegedProcess && File.Exists(SystemdPath) && cgroupRoot is not null,
+            "root, systemd and cgroup v2"
+        );
+        var probe = await TestProcess.RunAsync(
+            "/",
+            "/usr/bin/unshare",
+            ["--pid", "--fork", "--net", "--mount", "--uts", "--ipc", "--cgroup", "true"]
+        );
+        Prerequisite.Require(probe.ExitCode == 0, "permission to create namespaces");
+        var testbed = new MultiHostTestbed(cgroupRoot!, count);
+        foreach (var host in Enumerable.Range(1, count))
+        {
+            await Eventually.TrueAsync($"machine {host} has started", async () =>
+                testbed._supervisor.Exited.IsCompleted
+                || (
+                    testbed.FindInitProcess(host) is not null
+                    && (await testbed.RunShellAsync(host, "systemctl is-system-running")).OutputLines
+                        is ["running" or "degraded"]
+                )
+            );
+            Assert.False(testbed._supervisor.Exited.IsCompleted, string.Join('\n', testbed._supervisor.ErrorLines));
+        }
+
+        return testbed;
+    }
+
+    /// <summary>The folder of root on a machine, where what is typed begins.</summary>
+    public string GetHomeDirectory(int host) => Path.Combine(_hostRoots[$"{host}"], "root");
+
+    /// <summary>Types lines in a shell of root, which ends at the first that fails.</summary>
+    public Task<ProcessResult> RunShellAsync(int host, string script)
+    {
+        string[] cleanEnvironment = ["/usr/bin/env", "-i", "PATH=/usr/local/bin:/usr/sbin:/usr/bin", "HOME=/root"];
+        return TestProcess.RunAsync(
+            "/",
+            "/usr/bin/nsenter",
+            ["--target", $"{FindInitProcess(host)}", "--all", .. cleanEnvironment, "/bin/sh", "-ec", $"cd\n{script}"]
+        );
+    }
+
+    /// <inheritdoc/>
+    public async ValueTask DisposeAsync()
+    {
+        await _supervisor.DisposeAsync();
+        await Eventually.TrueAsync("all processes of the machines are gone", () =>
+            File.ReadAllText(Path.Combine(_cgroupPath, "cgroup.events"))
+                .Contains("populated 0", StringComparison.Ordinal)
+        );
+        foreach (
+            var cgroup in Directory
+                .GetDirectories(_cgroupPath, "*", SearchOption.AllDirectories)
+                .OrderByDescending(path => path.Length)
+                .Append(_cgroupPath)
+        )
+        {
+            Directory.Delete(cgroup);
+        }
+
+        _hostRoots.Dispose();
+    }
+
+    /// <summary>Its first process; null before it is there.</summary>
+    private int? FindInitProcess(int host) =>
+        UnixProcess
+            .GetDescendants(_supervisor.Id)
+            .Cast<int?>()
+            .FirstOrDefault(process =>
+                UnixProcess.GetCommandLine(process!.Value).StartsWith($"machine-{host} ", StringComparison.Ordinal)
+            );
+}

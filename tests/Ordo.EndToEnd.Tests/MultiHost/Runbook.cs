@@ -1,0 +1,83 @@
+using System.Text.RegularExpressions;
+
+namespace Ordo.EndToEnd.Tests.MultiHost;
+
+/// <summary>
+/// A page of docs/operations: what is typed on which machine, and what it prints. Comments of the page set its scene,
+/// in the same words: <c>&lt;!-- ordo2# systemctl stop ordo --&gt;</c>.
+/// </summary>
+internal sealed partial class Runbook(string name)
+{
+    private const string AllHosts = "each";
+
+    /// <summary>Types all of it, in the order of the page.</summary>
+    public async Task ExecuteAsync(MultiHostTestbed testbed, IReadOnlyList<List<string>> shellPreambles)
+    {
+        foreach (
+            Match step in StepRegex()
+                .Matches(
+                    await File.ReadAllTextAsync(
+                        Path.Combine(Repository.Root, "docs", "operations", $"{name}.md"),
+                        TestContext.Current.CancellationToken
+                    )
+                )
+        )
+        {
+            var (target, command, expectedOutput) = (
+                step.Groups["on"].Value,
+                step.Groups["command"].Value,
+                step.Groups["shown"].Value.TrimEnd('\n')
+            );
+            foreach (
+                var host in Enumerable
+                    .Range(1, shellPreambles.Count)
+                    .Where(host => target == AllHosts || target == $"ordo{host}")
+            )
+            {
+                if (ScpCommandRegex().Match(command) is { Success: true } scpMatch)
+                {
+                    (
+                        await TestProcess.RunAsync(
+                            testbed.GetHomeDirectory(host),
+                            "/bin/cp",
+                            [
+                                "-r",
+                                scpMatch.Groups["what"].Value,
+                                testbed.GetHomeDirectory(int.Parse(scpMatch.Groups["to"].Value)),
+                            ]
+                        )
+                    ).AssertSuccess();
+                    continue; // No machine has a server of ssh.
+                }
+
+                var preamble = shellPreambles[host - 1];
+                var result = await testbed.RunShellAsync(host, string.Join('\n', [.. preamble, command]));
+                Assert.True(
+                    result.ExitCode == 0,
+                    $"{name}, ordo{host}# {command}\n{string.Join('\n', result.OutputLines.Concat(result.ErrorLines))}"
+                );
+                Assert.True(
+                    expectedOutput.Length == 0 || string.Join('\n', result.OutputLines) == expectedOutput,
+                    $"{name}, ordo{host}# {command}\nprinted {string.Join('\n', result.OutputLines)}\nand not {expectedOutput}"
+                );
+                if (
+                    command.StartsWith("cd", StringComparison.Ordinal)
+                    || command.StartsWith("export ", StringComparison.Ordinal)
+                )
+                {
+                    preamble.Add(command); // It holds for what is typed there from then on.
+                }
+            }
+        }
+    }
+
+    [GeneratedRegex(@"^scp -r (?<what>\S+) ordo(?<to>\d):$", RegexOptions.ExplicitCapture, RegexDefaults.TimeoutMs)]
+    private static partial Regex ScpCommandRegex();
+
+    [GeneratedRegex(
+        @"^(<!-- )?(?<on>ordo\d|each)\# (?<command>.*?)( -->)?\n(?<shown>((?!ordo\d\# |each\# |```|<!--|\n).*\n)*)",
+        RegexOptions.Multiline | RegexOptions.ExplicitCapture,
+        RegexDefaults.TimeoutMs
+    )]
+    private static partial Regex StepRegex();
+}

@@ -1,0 +1,114 @@
+using System.Net;
+using System.Text.Json;
+using Ordo.EndToEnd.Tests.Clusters;
+
+namespace Ordo.EndToEnd.Tests;
+
+/// <summary>What somebody does in the first minute.</summary>
+public sealed class QuickStartTests
+{
+    [Fact]
+    public async Task IDs_are_consecutive_across_CLI_HTTP_and_members()
+    {
+        await using var cluster = await OrdoUpCluster.StartAsync();
+
+        Assert.Equal(["1", "2", "3", "4", "5"], await cluster.GetOutputAsync("next", "invoices", "--count", "5"));
+        var response = await cluster.GetMember(1).NextAsync("invoices");
+        Assert.Equal(HttpStatusCode.OK, response.Status);
+        Assert.Equal("""{"name":"invoices","first":6,"last":6}""", response.Body);
+        foreach (var member in cluster.Members)
+        {
+            Assert.Equal(
+                [$"{6 + member.Id}"],
+                await cluster.GetOutputAsync("next", "invoices", "--server", member.Address)
+            );
+        }
+    }
+
+    [Fact]
+    public async Task Interactive_client_handles_get_and_quit_and_ignores_other_input()
+    {
+        const string prompt = "Type 'get' to trigger get_id() or 'quit' to exit: ";
+        await using var cluster = await OrdoUpCluster.StartAsync();
+
+        var quitResult = await cluster.RunWithInputAsync("get\nwhat?\n\nget\nquit\nget\n", "client");
+        Assert.Equal(
+            $"{prompt}Received id: 1\n{prompt}{prompt}{prompt}Received id: 2\n{prompt}",
+            string.Join('\n', quitResult.AssertSuccess())
+        );
+
+        var endOfInputResult = await cluster.RunWithInputAsync("get", "client", "--sequence", "tickets");
+        Assert.Equal($"{prompt}Received id: 1\n{prompt}", string.Join('\n', endOfInputResult.AssertSuccess()));
+    }
+
+    [Fact]
+    public async Task Retry_with_the_same_key_returns_the_same_IDs()
+    {
+        await using var cluster = await OrdoUpCluster.StartAsync();
+
+        Assert.Equal(["1", "2"], await cluster.GetOutputAsync("next", "orders", "--count", "2", "--key", "order-4711"));
+        string[] retryArguments =
+        [
+            "next",
+            "orders",
+            "--count",
+            "2",
+            "--key",
+            "order-4711",
+            "--server",
+            cluster.GetMember(3).Address,
+        ];
+        Assert.Equal(["1", "2"], await cluster.GetOutputAsync(retryArguments));
+        Assert.Equal(["3"], await cluster.GetOutputAsync("next", "orders"));
+        (await cluster.RunOrdoAsync("next", "orders", "--count", "3", "--key", "order-4711")).AssertSingleError(
+            1,
+            "key was used for another request"
+        );
+
+        // Without a key of the user the call has one of its own, which gives the same id again too.
+        var report = JsonDocument
+            .Parse(Assert.Single(await cluster.GetOutputAsync("next", "orders", "--json")))
+            .RootElement;
+        Assert.Equal(
+            ["4"],
+            await cluster.GetOutputAsync("next", "orders", "--key", report.GetProperty("key").GetString()!)
+        );
+    }
+
+    [Fact]
+    public async Task Sequence_continues_after_a_cluster_restart()
+    {
+        await using var cluster = await OrdoUpCluster.StartAsync();
+        Assert.Equal(["1", "2", "3"], await cluster.GetOutputAsync("next", "invoices", "--count", "3"));
+
+        Assert.Equal(0, await cluster.UpProcess.StopAsync());
+        await cluster.RestartAsync();
+
+        Assert.Equal(["4"], await cluster.GetOutputAsync("next", "invoices"));
+    }
+
+    [Fact]
+    public async Task Status_lists_every_member_and_the_leader()
+    {
+        await using var cluster = await OrdoUpCluster.StartAsync();
+
+        // On a busy machine the leader can change at any time, so wait for output that names the current one.
+        IReadOnlyList<string> lines = [];
+        await Eventually.TrueAsync(
+            () => $"the status names the leader: {lines[0]}",
+            async () =>
+            {
+                lines = await cluster.GetOutputAsync("cluster", "status");
+                return lines[0]
+                    .StartsWith(
+                        $"leader: member {await cluster.WaitForLeaderAsync()}, term ",
+                        StringComparison.Ordinal
+                    );
+            }
+        );
+        Assert.Equal(5, lines.Count);
+        Assert.All(cluster.Members, member =>
+            Assert.Matches($"^{member.Id} .* {member.Address}$", lines[member.Id + 1])
+        );
+    }
+}

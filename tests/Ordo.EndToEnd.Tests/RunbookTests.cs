@@ -1,0 +1,112 @@
+using Ordo.EndToEnd.Tests.MultiHost;
+
+namespace Ordo.EndToEnd.Tests;
+
+/// <summary>
+/// The recipes of docs/operations, typed one after the other on three machines with a systemd of their own.
+/// </summary>
+[Tier(TestTier.All)]
+public sealed class RunbookTests
+{
+    private const string ReleaseName = "ordo-0.1.0-linux-x64";
+
+    [Fact]
+    public async Task Every_runbook_succeeds()
+    {
+        await using var testbed = await MultiHostTestbed.StartAsync(3);
+        await CreateReleaseArchiveAsync(testbed.GetHomeDirectory(1));
+        List<string>[] shellPreambles =
+        [
+            [],
+            [],
+            [],
+        ];
+        await new Runbook("three-machines").ExecuteAsync(testbed, shellPreambles);
+        await AssertSystemdUnitValidAsync(testbed, 1);
+        await AssertRestartsAfterKillAsync(testbed, 2);
+        await AssertFailsWithInvalidConfigAsync(testbed, 3);
+
+        string[] remainingRunbooks =
+        [
+            "replace-a-machine",
+            "disk-full",
+            "back-up-and-restore",
+            "upgrade",
+            "certificate-expired",
+            "everything-lost",
+        ];
+        foreach (var runbook in remainingRunbooks)
+        {
+            await new Runbook(runbook).ExecuteAsync(testbed, shellPreambles);
+        }
+
+        var pages = Directory
+            .GetFiles(Path.Combine(Repository.Root, "docs", "operations"))
+            .Select(Path.GetFileNameWithoutExtension);
+        Assert.Equal(
+            remainingRunbooks.Append("three-machines").Order(StringComparer.Ordinal),
+            pages.Order(StringComparer.Ordinal)
+        );
+    }
+
+    /// <summary>
+    /// systemd finds nothing to say about the unit, and rates what it leaves to an intruder at 2 of 10 or less.
+    /// </summary>
+    private static async Task AssertSystemdUnitValidAsync(MultiHostTestbed testbed, int host)
+    {
+        var verified = await testbed.RunShellAsync(host, "systemd-analyze verify ordo.service");
+        Assert.Equal([], verified.AssertSuccess().Concat(verified.ErrorLines));
+        (await testbed.RunShellAsync(host, "systemd-analyze security --threshold=20 ordo.service")).AssertSuccess();
+    }
+
+    private static async Task AssertRestartsAfterKillAsync(MultiHostTestbed testbed, int host)
+    {
+        (await testbed.RunShellAsync(host, "systemctl kill --signal=KILL ordo")).AssertSuccess();
+        await Eventually.TrueAsync("the member runs again", async () =>
+            (await testbed.RunShellAsync(host, "systemctl show --property=NRestarts,ActiveState ordo")).OutputLines
+                is ["NRestarts=1", "ActiveState=active"]
+                    or ["ActiveState=active", "NRestarts=1"]
+        );
+    }
+
+    private static async Task AssertFailsWithInvalidConfigAsync(MultiHostTestbed testbed, int host)
+    {
+        Assert.Equal(
+            ["Result=success"],
+            (
+                await testbed.RunShellAsync(host, "systemctl stop ordo; systemctl show --property=Result ordo")
+            ).AssertSuccess()
+        );
+        var started = await testbed.RunShellAsync(
+            host,
+            "cp /etc/ordo/ordo.env right; echo ORDO_MEMBER=9 > /etc/ordo/ordo.env; systemctl start ordo"
+        );
+        Assert.NotEqual(0, started.ExitCode);
+        Assert.Equal(["failed"], (await testbed.RunShellAsync(host, "systemctl is-failed ordo")).AssertSuccess());
+        Assert.Contains((await testbed.RunShellAsync(host, "journalctl --unit=ordo")).AssertSuccess(), line =>
+            line.Contains("member is '9' (environment)", StringComparison.Ordinal)
+        );
+        (await testbed.RunShellAsync(host, "mv right /etc/ordo/ordo.env; systemctl start ordo")).AssertSuccess();
+    }
+
+    /// <summary>
+    /// What <c>eng/release</c> packs, but for the program: as it was built with these tests, it takes the runtime of
+    /// this machine.
+    /// </summary>
+    private static async Task CreateReleaseArchiveAsync(string folder)
+    {
+        var releaseFolder = Directory.CreateDirectory(Path.Combine(folder, ReleaseName)).FullName;
+        (await TestProcess.RunAsync(Repository.Root, "/bin/cp", ["-r", "deploy/.", releaseFolder])).AssertSuccess();
+        File.WriteAllText(Path.Combine(releaseFolder, "ordo"), MultiHostTestbed.LauncherScript);
+        (
+            await TestProcess.RunAsync(
+                folder,
+                "/bin/sh",
+                [
+                    "-c",
+                    $"chmod +x {ReleaseName}/ordo && tar -czf {ReleaseName}.tar.gz {ReleaseName} && rm -r {ReleaseName}",
+                ]
+            )
+        ).AssertSuccess();
+    }
+}

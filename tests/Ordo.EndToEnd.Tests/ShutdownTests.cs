@@ -1,0 +1,120 @@
+using System.Diagnostics;
+using System.Text.Json;
+using Ordo.EndToEnd.Tests.Clusters;
+
+namespace Ordo.EndToEnd.Tests;
+
+/// <summary>How <c>ordo up</c> ends.</summary>
+public sealed class ShutdownTests
+{
+    /// <summary>
+    /// No timed test: far above the 5 s that DESIGN promises, which the figures that are told are held against; only a
+    /// stop that hangs meets this.
+    /// </summary>
+    private static readonly TimeSpan MaxShutdownTime = TimeSpan.FromSeconds(30);
+
+    [Theory]
+    [InlineData()]
+    [InlineData("--processes")]
+    [InlineData("--processes", "--restart")]
+    public async Task Shutdown_completes_promptly_and_frees_the_ports(params string[] options)
+    {
+        await using var cluster = await OrdoUpCluster.StartAsync(3, options);
+        await cluster.GetMember(2).NextAsync("invoices", count: 7);
+
+        var stopRequestedAt = Stopwatch.GetTimestamp();
+        Assert.Equal(0, await cluster.UpProcess.StopAsync());
+        var elapsed = Stopwatch.GetElapsedTime(stopRequestedAt);
+
+        MeasurementLog.Write(
+            $"stop{string.Concat(options)}.txt",
+            [$"stop of up {string.Join(' ', options)}: {elapsed.TotalMilliseconds:0} ms (bar: 5000 ms)"]
+        );
+        Assert.True(MemberPorts.AreFree(cluster.Members), "Somebody still listens.");
+        Assert.True(elapsed < MaxShutdownTime, $"The stop took {elapsed}.");
+        Assert.DoesNotContain(cluster.UpProcess.OutputLines, line =>
+            line.Contains("\"ended\"", StringComparison.Ordinal)
+        );
+    }
+
+    [Fact]
+    public async Task Member_shuts_down_gracefully_on_SIGHUP()
+    {
+        await using var cluster = await OrdoServeCluster.StartAsync(1);
+        var process = cluster.GetProcess(1);
+        var api = cluster.GetMember(1);
+        await Eventually.TrueAsync("it says where it listens", () =>
+            process.ErrorLines.Any(line => line.Contains($"listens at {api.Address} (API)", StringComparison.Ordinal))
+        );
+        UnixProcess.HangUp(process.Id);
+        Assert.Equal(0, await process.WaitForExitAsync());
+    }
+
+    [Fact]
+    public async Task Serve_prints_its_address_and_configuration_as_JSON()
+    {
+        await using var cluster = await OrdoServeCluster.StartAsync(1);
+        await cluster.KillAsync(1);
+        string[] serveArguments =
+        [
+            "serve",
+            "--config",
+            Path.Combine(cluster.Folder, "ordo.json"),
+            "--member",
+            "1",
+            "--json",
+        ];
+        var output = (
+            await TestProcess.RunOrdoAsync(cluster.Folder, [.. serveArguments, "--print-config"])
+        ).AssertSuccess();
+        var deadline = JsonDocument
+            .Parse(Assert.Single(output))
+            .RootElement.EnumerateArray()
+            .Single(value => value.GetProperty("key").GetString() == "requests:deadlineMs");
+        Assert.Equal(
+            ("5000", "default"),
+            (deadline.GetProperty("value").GetString(), deadline.GetProperty("origin").GetString())
+        );
+
+        await using var process = TestProcess.StartOrdo(cluster.Folder, serveArguments);
+        await Eventually.TrueAsync("it says where it listens", () => process.OutputLines.Count > 0);
+        Assert.Equal(
+            cluster.GetMember(1).Address,
+            JsonDocument.Parse(process.OutputLines[0]).RootElement.GetProperty("api").GetString()
+        );
+    }
+
+    [Fact]
+    public async Task Up_reports_shutdown_and_the_data_location()
+    {
+        await using var cluster = await OrdoUpCluster.StartAsync(1);
+        Assert.Equal(0, await cluster.UpProcess.StopAsync());
+        Assert.Contains(
+            $"ordo: stopping; the data stays in {Path.Combine(cluster.Folder, "ordo-data")}",
+            cluster.UpProcess.ErrorLines
+        );
+    }
+
+    [Fact]
+    public async Task Members_exit_when_up_is_killed()
+    {
+        await using var cluster = await OrdoUpCluster.StartAsync(3, "--processes");
+        UnixProcess.Kill(cluster.UpProcess.Id);
+        await Eventually.TrueAsync("all ports are free", () => MemberPorts.AreFree(cluster.Members));
+    }
+
+    [Fact]
+    public async Task Killed_member_restarts_with_the_command_that_up_prints()
+    {
+        await using var cluster = await OrdoUpCluster.StartAsync(3, "--processes");
+        var killedMember = await cluster.WaitForLeaderAsync();
+        cluster.KillMember(killedMember);
+        var restartCommand = await cluster.WaitForRestartCommandAsync(killedMember);
+        await cluster.WaitForLeaderAsync();
+        Assert.Equal(["1"], await cluster.GetOutputAsync("next", "invoices"));
+
+        await using var restarted = TestProcess.Start(cluster.Folder, "/bin/sh", ["-c", $"exec {restartCommand}"]);
+        await Eventually.TrueAsync($"member {killedMember} is ready", cluster.GetMember(killedMember).IsReadyAsync);
+        Assert.Equal(2, (await cluster.GetMember(killedMember).NextAsync("invoices")).FirstId);
+    }
+}

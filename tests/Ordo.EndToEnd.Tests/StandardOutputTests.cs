@@ -1,0 +1,90 @@
+using Ordo.EndToEnd.Tests.Clusters;
+
+namespace Ordo.EndToEnd.Tests;
+
+/// <summary>What becomes of a verb whose standard output cannot be written, in a shell.</summary>
+public sealed class StandardOutputTests
+{
+    [Fact]
+    public async Task Client_stops_requesting_IDs_when_its_output_pipe_closes()
+    {
+        await using var cluster = await OrdoUpCluster.StartAsync(1);
+        var result = await RunShellAsync(
+            cluster,
+            """for i in {1..3000}; do echo get; done > gets; "$ORDO" client < gets | head -2; echo "${PIPESTATUS[0]}" """
+        );
+        Assert.Equal("1", result.OutputLines[^1]);
+        Assert.Empty(result.ErrorLines);
+
+        // The two that were read, one more that nobody read, and those that were under way when the reader left: by no
+        // means all that were asked for.
+        var next = Assert.Single(await cluster.GetOutputAsync("next", "default"));
+        Assert.InRange(int.Parse(next), 3, 2_000);
+    }
+
+    [Fact]
+    public async Task Short_lived_clients_cause_no_errors_in_the_member_log()
+    {
+        await using var cluster = await OrdoUpCluster.StartAsync(1);
+        for (var i = 0; i < 5; i++)
+        {
+            await cluster.GetOutputAsync("next", "default");
+            (await cluster.RunWithInputAsync("get\n", "client")).AssertSuccess();
+        }
+
+        UnixProcess.Terminate(cluster.UpProcess.Id);
+        var result = await cluster.UpProcess.WaitForResultAsync();
+        Assert.DoesNotContain(result.ErrorLines, line =>
+            line.Contains("fail:", StringComparison.Ordinal) || line.Contains("Exception", StringComparison.Ordinal)
+        );
+    }
+
+    [Theory]
+    [InlineData("next a --count 100000")]
+    [InlineData("seq ls")]
+    [InlineData("cluster status")]
+    [InlineData("next --help")]
+    [InlineData("wal ordo-data/member-1")]
+    public async Task Full_output_device_reports_one_error_and_a_broken_pipe_none(string command)
+    {
+        await using var cluster = await OrdoUpCluster.StartAsync(1);
+        (await RunShellAsync(cluster, $"\"$ORDO\" {command} > /dev/full")).AssertSingleError(
+            1,
+            "ordo: The standard output cannot be written: No space left"
+        );
+        var brokenPipeResult = await RunShellAsync(cluster, $"\"$ORDO\" {command} | true; echo \"${{PIPESTATUS[0]}}\"");
+        Assert.Contains(Assert.Single(brokenPipeResult.OutputLines), new[] { "0", "1" }); // 0 when all of it fitted before the reader left.
+        Assert.Empty(brokenPipeResult.ErrorLines);
+    }
+
+    [Fact]
+    public async Task Commands_redirected_to_one_file_do_not_overwrite_each_other()
+    {
+        await using var cluster = await OrdoUpCluster.StartAsync(1);
+        var result = await RunShellAsync(cluster, """{ "$ORDO" next a; "$ORDO" next a; } > ids; cat ids""");
+        Assert.Equal(["1", "2"], result.AssertSuccess());
+    }
+
+    [Fact]
+    public async Task Up_prints_hints_with_the_program_name_as_invoked()
+    {
+        using var folder = new TemporaryFolder();
+        File.CreateSymbolicLink(Path.Combine(folder.Path, "mine"), Repository.OrdoExecutable);
+        var basePort = MemberPorts.AllocateBasePort(1);
+        await using var up = TestProcess.Start(
+            folder.Path,
+            "/bin/sh",
+            ["-c", $"exec ./mine up --members 1 --base-port {basePort}"]
+        );
+        await up.WaitForOutputLineAsync(line => line.StartsWith("  ./mine next invoices", StringComparison.Ordinal));
+        Assert.Equal(0, await up.StopAsync());
+    }
+
+    private static Task<ProcessResult> RunShellAsync(OrdoUpCluster cluster, string script) =>
+        TestProcess.RunAsync(
+            cluster.Folder,
+            "/bin/bash",
+            ["-c", script],
+            new Dictionary<string, string>(cluster.ClientEnvironment) { ["ORDO"] = Repository.OrdoExecutable }
+        );
+}

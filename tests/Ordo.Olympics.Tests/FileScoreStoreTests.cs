@@ -1,0 +1,162 @@
+using System.Text;
+using Ordo.CommandLine;
+using Ordo.Olympics.Core;
+using Ordo.Olympics.Scores;
+using Ordo.Primitives;
+using Ordo.Storage;
+
+namespace Ordo.Olympics.Tests;
+
+public sealed class FileScoreStoreTests
+{
+    private readonly MemoryDisk _disk = new();
+
+    [Fact]
+    public async Task Update_is_written_to_its_file_before_it_is_acknowledged()
+    {
+        using var directory = new ScoreDirectory(_disk);
+        var store = Open(directory);
+        await store.WriteAsync(CreateGoldMedal("Gaul"));
+
+        Assert.Equal(["Gaul_medal.json"], _disk.ListFiles().Where(name => name != StorageLock.FileName));
+        Assert.Equal(
+            """[{"Bronze":0,"Silver":0,"Gold":1},{"Bronze":0,"Silver":0,"Gold":"5.000000"}]""",
+            Encoding.UTF8.GetString(_disk.ReadAllBytes("Gaul_medal.json"))
+        );
+    }
+
+    [Fact]
+    public async Task Concurrent_increments_are_all_counted_and_loaded_at_the_next_start()
+    {
+        using (var directory = new ScoreDirectory(_disk))
+        {
+            var store = Open(directory);
+            await Task.WhenAll(
+                Enumerable.Range(0, 1000).Select(_ => Task.Run(() => store.WriteAsync(CreateGoldMedal("Gaul"))))
+            );
+            Assert.Equal(1000, await GetGoldCountAsync(store, "Gaul"));
+        }
+
+        using var reopened = new ScoreDirectory(_disk);
+        var restarted = Open(reopened);
+        Assert.Equal(1000, await GetGoldCountAsync(restarted, "Gaul"));
+        Assert.Equal(1000, (await restarted.ReadBoardAsync()).Rows["Gaul"]["Gold"].Value);
+    }
+
+    [Fact]
+    public async Task A_power_failure_at_any_point_loses_no_acknowledged_update()
+    {
+        foreach (var seed in TestSeed.GetSeeds(0, 200))
+        {
+            var (disk, random) = (new MemoryDisk(), new SeededRandom(seed));
+            var acknowledged = 0;
+            using (var directory = new ScoreDirectory(disk))
+            {
+                var store = Open(directory);
+                disk.InjectPermanentFailure(random.Next(20));
+                await Assert.ThrowsAsync<RequestFailedException>(async () =>
+                {
+                    for (; acknowledged < 100; acknowledged++)
+                    {
+                        await store.WriteAsync(CreateGoldMedal("Gaul"));
+                    }
+                });
+                Assert.Equal(acknowledged, await GetGoldCountAsync(store, "Gaul"));
+                disk.SimulatePowerLoss(random);
+            }
+
+            using var reopened = new ScoreDirectory(disk);
+            var restarted = Open(reopened);
+            var recovered = await GetGoldCountAsync(restarted, "Gaul");
+            Assert.True(recovered - acknowledged is 0 or 1, $"Seed {seed}: found {recovered} of {acknowledged}.");
+            await restarted.WriteAsync(CreateGoldMedal("Gaul"));
+        }
+    }
+
+    [Fact]
+    public async Task A_slow_write_delays_neither_reads_nor_writes_to_other_files()
+    {
+        var disk = new PausingDisk(_disk, "Gaul_medal.json");
+        using var directory = new ScoreDirectory(disk);
+        var store = Open(directory);
+        var slowWrite = store.WriteAsync(CreateGoldMedal("Gaul"));
+        await disk.Paused.Task;
+
+        await store.WriteAsync(CreateGoldMedal("Rome"));
+        Assert.Equal((0, 1), (await GetGoldCountAsync(store, "Gaul"), await GetGoldCountAsync(store, "Rome")));
+        Assert.False(slowWrite.IsCompleted);
+
+        disk.Resume.SetResult();
+        await slowWrite;
+        Assert.Equal(1, await GetGoldCountAsync(store, "Gaul"));
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("{bad")]
+    [InlineData("[]")]
+    [InlineData("[1,2]")]
+    [InlineData("""[{"Gaul":"many","Rome":3},{"Gaul":0,"Rome":0}]""")]
+    [InlineData("""[{"Gaul":-1,"Rome":3},{"Gaul":0,"Rome":0}]""")]
+    [InlineData("""[{"Gaul":1,"Rome":3},{"Gaul":"yesterday","Rome":0}]""")]
+    [InlineData("""[{"Gaul":1,"Gaul":3},{"Gaul":0,"Rome":0}]""")]
+    public void Invalid_file_is_rejected_with_its_name_in_the_error(string content)
+    {
+        _disk.SetFileContent("Luge_score.json", Encoding.UTF8.GetBytes(content));
+        using var directory = new ScoreDirectory(_disk);
+        var error = Assert.Throws<CommandException>(() => Open(directory));
+        Assert.Contains("Luge_score.json", error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_second_database_cannot_use_the_same_directory()
+    {
+        using var folder = new TemporaryFolder();
+        using var first = ScoreDirectory.Open(folder.Path);
+        var error = Assert.Throws<CommandException>(() => ScoreDirectory.Open(folder.Path));
+        Assert.Contains("in use by another database", error.Message, StringComparison.Ordinal);
+    }
+
+    private static FileScoreStore Open(ScoreDirectory directory) => new(directory, TimeProvider.System);
+
+    private static ScoreChange CreateGoldMedal(string team) =>
+        new(team, new Dictionary<string, ScoreCell> { ["Gold"] = new(1, "5.000000") }, ScoreChangeKind.Add);
+
+    private static async Task<long> GetGoldCountAsync(FileScoreStore store, string team) =>
+        (await store.ReadAsync(team))?["Gold"].Value ?? 0;
+
+    /// <summary>Blocks the rename that replaces one file, until the test resumes it.</summary>
+    private sealed class PausingDisk(IDisk disk, string pausedFile) : IDisk
+    {
+        public TaskCompletionSource Paused { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public TaskCompletionSource Resume { get; } = new();
+
+        public long FreeBytes => disk.FreeBytes;
+
+        public void Rename(string from, string to)
+        {
+            if (to == pausedFile)
+            {
+                Paused.SetResult();
+                Resume.Task.Wait(Eventually.DefaultTimeout);
+            }
+
+            disk.Rename(from, to);
+        }
+
+        public IReadOnlyList<string> ListFiles() => disk.ListFiles();
+
+        public IDiskFile Create(string name) => disk.Create(name);
+
+        public IDiskFile Open(string name, FileAccess access = FileAccess.ReadWrite) => disk.Open(name, access);
+
+        public void Delete(string name) => disk.Delete(name);
+
+        public void Quarantine(string name, string folder) => disk.Quarantine(name, folder);
+
+        public void FlushDirectory() => disk.FlushDirectory();
+
+        public IDisposable? TryLock(string name) => disk.TryLock(name);
+    }
+}

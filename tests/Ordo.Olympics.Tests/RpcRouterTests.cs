@@ -1,0 +1,35 @@
+using System.Text.Json.Nodes;
+using Microsoft.AspNetCore.Http;
+using Ordo.Client;
+using Ordo.Olympics.Api;
+
+namespace Ordo.Olympics.Tests;
+
+public sealed class RpcRouterTests
+{
+    [Fact]
+    public async Task Quorum_loss_error_states_the_cause_and_the_outcome()
+    {
+        var unavailable = await GetErrorMessageAsync(new OrdoUnavailableException("Timed out."));
+        var outcomeUnknown = await GetErrorMessageAsync(new OrdoOutcomeUnknownException("Timed out."));
+
+        Assert.Matches("^No quorum .* the database and front ends 0 and 1.* Nothing was changed", unavailable);
+        Assert.Matches("^No quorum .* the database and front ends 0 and 1.* The outcome is unknown", outcomeUnknown);
+    }
+
+    [Fact]
+    public async Task Cluster_rejection_is_not_reported_as_quorum_loss() =>
+        Assert.Equal(
+            "Too long.",
+            await GetErrorMessageAsync(new OrdoRejectedException(OrdoErrorCode.InvalidRequest, "Too long."))
+        );
+
+    private static async Task<string> GetErrorMessageAsync(OrdoException error)
+    {
+        var methods = new Dictionary<(string, int), RpcHandler> { [("newElection", 0)] = _ => throw error };
+        using var body = new MemoryStream();
+        var context = new DefaultHttpContext { Request = { Path = "/newElection" }, Response = { Body = body } };
+        await new RpcRouter(methods).HandleAsync(context);
+        return $"{JsonNode.Parse(body.ToArray())!["message"]}";
+    }
+}

@@ -1,0 +1,184 @@
+using System.Text;
+using Ordo.Client;
+using Ordo.CommandLine;
+using Ordo.Olympics.Scores;
+using Ordo.Primitives;
+using Ordo.Storage;
+using Ordo.Testing;
+
+namespace Ordo.Olympics.Tests;
+
+/// <summary>Tests the replicated store with <c>--files</c>, and switching between the two stores.</summary>
+public sealed class ScoreExporterTests : IAsyncLifetime
+{
+    private const string GaulFile = "Gaul_medal.json";
+
+    private readonly MemoryDisk _disk = new();
+    private OrdoTestMember _member = null!;
+    private IReplica<Scoreboard> _board = null!;
+
+    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+
+    private long ReplicatedGold => _board.Read(state => state.Rows["Gaul"]["Gold"].Value);
+
+    public async ValueTask InitializeAsync()
+    {
+        _member = await OrdoTestMember.StartAsync();
+        _board = await _member.Client.GetTopic("olympics").JoinAsync<Scoreboard>();
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _board.DisposeAsync();
+        await _member.DisposeAsync();
+    }
+
+    [Fact]
+    public async Task Medals_survive_a_switch_to_the_file_store_and_back()
+    {
+        await AddReplicatedAsync(1);
+        await ImportAndExportAsync(_disk);
+        await AddWithFileStoreAsync(4);
+
+        await ImportAndExportAsync(_disk);
+
+        Assert.Equal((5, 5), (ReplicatedGold, ReadGoldFromFile(_disk)));
+    }
+
+    [Fact]
+    public async Task A_file_is_imported_once_and_then_follows_the_cluster()
+    {
+        await AddWithFileStoreAsync(4);
+        await ImportAndExportAsync(_disk);
+        await AddReplicatedAsync(1); // The front ends continue while the database is down.
+
+        await ImportAndExportAsync(_disk);
+
+        Assert.Equal((5, 5), (ReplicatedGold, ReadGoldFromFile(_disk)));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Conflicting_changes_block_startup_until_the_file_is_removed(bool wasExported)
+    {
+        await AddReplicatedAsync(1);
+        if (wasExported)
+        {
+            await ImportAndExportAsync(_disk);
+        }
+
+        await AddReplicatedAsync(1);
+        await AddWithFileStoreAsync(4);
+
+        var error = await Assert.ThrowsAsync<CommandException>(() => ImportAndExportAsync(_disk));
+        Assert.Contains($"{GaulFile} and the replicated store both", error.Message, StringComparison.Ordinal);
+        Assert.Equal((2, wasExported ? 5 : 4), (ReplicatedGold, ReadGoldFromFile(_disk)));
+
+        _disk.Delete(GaulFile);
+        await ImportAndExportAsync(_disk);
+        Assert.Equal((2, 2), (ReplicatedGold, ReadGoldFromFile(_disk)));
+    }
+
+    [Fact]
+    public async Task The_export_of_another_cluster_is_not_overwritten()
+    {
+        await AddReplicatedAsync(5);
+        await ImportAndExportAsync(_disk);
+        await _board.DisposeAsync();
+        _board = await _member.Client.GetTopic("other").JoinAsync<Scoreboard>(cancellationToken: Cancellation);
+        await AddReplicatedAsync(1);
+
+        await Assert.ThrowsAsync<CommandException>(() => ImportAndExportAsync(_disk));
+
+        Assert.Equal((1, 5), (ReplicatedGold, ReadGoldFromFile(_disk)));
+    }
+
+    [Fact]
+    public void Import_does_not_overwrite_a_concurrent_update()
+    {
+        var board = new Scoreboard();
+        board.Apply(CreateGoldMedals(1));
+        var import = CreateGoldMedals(5) with { Kind = ScoreChangeKind.Import, Expected = board.Rows["Gaul"] };
+        board.Apply(CreateGoldMedals(1));
+
+        Assert.False(board.Apply(import));
+        Assert.Equal(2, board.Rows["Gaul"]["Gold"].Value);
+    }
+
+    [Fact]
+    public async Task A_power_failure_during_an_export_does_not_prevent_the_next_start()
+    {
+        await AddReplicatedAsync(1);
+        foreach (var seed in TestSeed.GetSeeds(0, 60))
+        {
+            var (disk, random) = (new MemoryDisk(), new SeededRandom(seed));
+            using (var directory = new ScoreDirectory(disk))
+            {
+                var exporter = await ScoreExporter.ImportAsync(directory, _board, Cancellation);
+                exporter.ExportChangedRows();
+                var operationsPerExport = (int)disk.OperationCount;
+                await AddReplicatedAsync(1);
+                disk.InjectPermanentFailure(random.Next(operationsPerExport));
+                Assert.ThrowsAny<IOException>(exporter.ExportChangedRows);
+                disk.SimulatePowerLoss(random);
+            }
+
+            await AddReplicatedAsync(1);
+            var expected = ReplicatedGold;
+            var error = await Record.ExceptionAsync(() => ImportAndExportAsync(disk));
+            Assert.True(error is null, $"Seed {seed}: {error?.Message}");
+            Assert.Equal((seed, expected, expected), (seed, ReplicatedGold, ReadGoldFromFile(disk)));
+        }
+    }
+
+    [Fact]
+    public async Task A_running_export_writes_each_change()
+    {
+        using var folder = new TemporaryFolder();
+        using var directory = ScoreDirectory.Open(folder.Path);
+        using var stop = new CancellationTokenSource();
+        var running = (await ScoreExporter.ImportAsync(directory, _board, Cancellation)).RunAsync(stop.Token);
+
+        await AddReplicatedAsync(1);
+
+        await Eventually.TrueAsync("the medal is in the file", () =>
+            directory.Read(GaulFile) == """[{"Bronze":0,"Silver":0,"Gold":1},{"Bronze":0,"Silver":0,"Gold":"5.0"}]"""
+        );
+        await stop.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => running);
+    }
+
+    [Fact]
+    public async Task Invalid_file_is_rejected_with_its_name_in_the_error()
+    {
+        _disk.SetFileContent(GaulFile, Encoding.UTF8.GetBytes("{bad"));
+        var error = await Assert.ThrowsAsync<CommandException>(() => ImportAndExportAsync(_disk));
+        Assert.Contains($"{GaulFile} is invalid", error.Message, StringComparison.Ordinal);
+    }
+
+    /// <summary>All updates have the same time, because the comparison must not depend on clocks.</summary>
+    private static ScoreChange CreateGoldMedals(int count) =>
+        new("Gaul", new Dictionary<string, ScoreCell> { ["Gold"] = new(count, "5.0") }, ScoreChangeKind.Add);
+
+    private static long ReadGoldFromFile(IDisk disk)
+    {
+        using var directory = new ScoreDirectory(disk);
+        return directory.Load(ScoreFile.All.Single(file => file.Name == GaulFile))!["Gold"].Value;
+    }
+
+    private Task<bool> AddReplicatedAsync(int count) => _board.SubmitAsync(CreateGoldMedals(count), Cancellation);
+
+    private async Task AddWithFileStoreAsync(int count)
+    {
+        using var directory = new ScoreDirectory(_disk);
+        await new FileScoreStore(directory, TimeProvider.System).WriteAsync(CreateGoldMedals(count));
+    }
+
+    private async Task ImportAndExportAsync(IDisk disk)
+    {
+        using var directory = new ScoreDirectory(disk);
+        var exporter = await ScoreExporter.ImportAsync(directory, _board, Cancellation);
+        exporter.ExportChangedRows();
+    }
+}

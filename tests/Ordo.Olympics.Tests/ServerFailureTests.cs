@@ -1,0 +1,97 @@
+using System.Collections.Concurrent;
+using System.Net;
+using Microsoft.AspNetCore.Builder;
+using Ordo.Systems.Hosting;
+
+namespace Ordo.Olympics.Tests;
+
+/// <summary>Any server may die under load, and come back: nobody loses a medal that was acknowledged.</summary>
+[Tier(TestTier.Integration)]
+public sealed class ServerFailureTests(OlympicsClusterFixture olympics) : IClassFixture<OlympicsClusterFixture>
+{
+    [Theory]
+    [InlineData("dispatcher")]
+    [InlineData("frontend 0")]
+    [InlineData("frontend 1")]
+    [InlineData("database")]
+    public Task No_acknowledged_medal_is_lost_when_any_server_is_killed(string server) =>
+        olympics.AssertNoMedalLostDuringAsync(() => olympics.KillAndRestartAsync(server));
+
+    [Fact]
+    public Task Twenty_random_crashes_lose_no_acknowledged_medal()
+    {
+        var random = new Random(TestSeed.Get());
+        return olympics.AssertNoMedalLostDuringAsync(async () =>
+        {
+            for (var crash = 0; crash < 20; crash++)
+            {
+                await olympics.KillAndRestartAsync(olympics.ServerNames[random.Next(olympics.ServerNames.Count)]);
+            }
+        });
+    }
+
+    [Fact]
+    public async Task A_paused_front_end_rejoins_the_multicast()
+    {
+        UnixProcess.Suspend(olympics.GetProcessId("frontend 0"));
+        await Eventually.TrueAsync("the order goes on without it", async () => await IsRequestDeliveredAsync(1));
+        await Eventually.TrueAsync("its silence is noticed", async () =>
+            (await olympics.CallAsync(olympics.DispatcherAddress, "getAllFrontEndServers"))?["servers"]?.AsArray().Count
+            == 1
+        );
+        UnixProcess.Resume(olympics.GetProcessId("frontend 0"));
+        await olympics.WaitUntilAllRegisteredAsync();
+        await Eventually.TrueAsync("both order requests again", async () =>
+            await IsRequestDeliveredAsync(0) && await IsRequestDeliveredAsync(1)
+        );
+    }
+
+    [Fact]
+    public async Task Another_front_end_takes_over_the_push_clients_of_a_killed_one()
+    {
+        var received = new ConcurrentQueue<string>();
+        await using var listener = new KestrelHost();
+        listener.ListenHttp(IPEndPoint.Parse($"127.0.0.1:{FreePorts.AllocateTcp()}"));
+        listener.MapRoutes(app =>
+            app.Run(context =>
+            {
+                received.Enqueue(string.Join('/', context.Request.Path.Value!.Split('/')[1..5]));
+                return Task.CompletedTask;
+            })
+        );
+        await listener.StartAsync(TestContext.Current.CancellationToken);
+        await olympics.CallAsync(olympics.FrontEndAddresses[0], $"registerClient/127.0.0.1:{listener.Port}/Luge");
+        await olympics.KillAsync("frontend 0");
+        await Eventually.TrueAsync("a score is set", async () =>
+            $"{(await olympics.CallAsync(olympics.FrontEndAddresses[1], $"setScore/Luge/4/5/{OlympicsClusterFixture.Secret}"))?["response"]}"
+            == "success"
+        );
+        await Eventually.TrueAsync("it is told", () => received.Contains("pushUpdate/Luge/4/5"));
+        await olympics.RestartAsync("frontend 0");
+        await olympics.WaitUntilAllRegisteredAsync();
+    }
+
+    /// <summary>Whether a request to a front-end comes into the order of all of them.</summary>
+    private async Task<bool> IsRequestDeliveredAsync(int frontEnd)
+    {
+        var before = await GetDeliveredCountAsync();
+        await olympics.CallAsync(olympics.FrontEndAddresses[frontEnd], "getScore/Luge");
+        for (var attempt = 0; attempt < 20; attempt++)
+        {
+            if (await GetDeliveredCountAsync() is { } count && count > before)
+            {
+                return true;
+            }
+        }
+
+        return false;
+
+        async Task<long?> GetDeliveredCountAsync() =>
+            (long?)
+                (await olympics.CallAsync(olympics.FrontEndAddresses[frontEnd], "watch/x"))
+                    ?["picture"]
+                    ?["orders"]
+                    ?[0]
+                    ?["count"];
+    }
+}

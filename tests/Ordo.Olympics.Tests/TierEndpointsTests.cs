@@ -1,0 +1,207 @@
+using System.Net;
+using System.Text.Json.Nodes;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.Extensions.Time.Testing;
+using Ordo.Client;
+using Ordo.Olympics.Api;
+using Ordo.Olympics.Core;
+using Ordo.Olympics.Scores;
+using Ordo.Systems.Hosting;
+using Ordo.Testing;
+
+namespace Ordo.Olympics.Tests;
+
+/// <summary>
+/// Two front-ends, the database and the dispatcher as their clients see them, over HTTP.
+/// </summary>
+public sealed class TierEndpointsTests : IAsyncLifetime
+{
+    private const string Secret = "3f7ec58a7fb3617730d1d458de624044";
+
+    private readonly PeerClient _peerClient = new(timeoutSeconds: Eventually.DefaultTimeout.TotalSeconds);
+    private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false });
+    private readonly List<IAsyncDisposable> _disposables = [];
+    private readonly List<string> _frontEnds = [];
+    private readonly CancellationTokenSource _stop = new();
+    private readonly FakeTimeProvider _time = new();
+    private string _database = "";
+    private string _dispatcher = "";
+
+    public async ValueTask InitializeAsync()
+    {
+        var member = await OrdoTestMember.StartAsync();
+        _disposables.Add(member);
+        for (var frontEndId = 0; frontEndId < 2; frontEndId++)
+        {
+            var address = AllocateAddress();
+            var registry = await RegisterAsync(member.Client, address, ServerTier.FrontEnd);
+            var group = await member.Client.GetTopic("olympics-requests").JoinAsync<ReplicatedGroup>();
+            _disposables.Add(group);
+            var board = await JoinStoreAsync(member.Client);
+            var pushNotifier = new PushNotifier(registry, board, () => _frontEnds, _peerClient);
+            _ = pushNotifier.RunAsync(_stop.Token);
+            await StartServerAsync(
+                address,
+                TierEndpoints.ForFrontEnd(
+                    CreateScoreService(board),
+                    new OffsetClock(TimeProvider.System, 0),
+                    registry,
+                    pushNotifier,
+                    new MulticastLoop(frontEndId, address, group)
+                )
+            );
+            _frontEnds.Add(address);
+        }
+
+        _database = await StartServerAsync(
+            AllocateAddress(),
+            TierEndpoints.ForDatabase(CreateScoreService(await JoinStoreAsync(member.Client)))
+        );
+        _dispatcher = AllocateAddress();
+        await StartServerAsync(
+            _dispatcher,
+            TierEndpoints.ForDispatcher(
+                await RegisterAsync(member.Client, _dispatcher, ServerTier.Dispatcher),
+                async server => await _peerClient.CallAsync(server, "ping") is not null
+            )
+        );
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _stop.CancelAsync();
+        foreach (var disposable in Enumerable.Reverse(_disposables))
+        {
+            await disposable.DisposeAsync();
+        }
+
+        _http.Dispose();
+        _peerClient.Dispose();
+        _stop.Dispose();
+    }
+
+    [Fact]
+    public async Task Medal_tally_is_initially_zero()
+    {
+        var response = await CallAsync(_frontEnds[0], "getMedalTally/Rome");
+        Assert.Equal(
+            """{"response":"success","medals":{"Bronze":0,"Silver":0,"Gold":0},"time":{"Bronze":0,"Silver":0,"Gold":0}}""",
+            response.ToJsonString()
+        );
+    }
+
+    [Fact]
+    public async Task GetScore_returns_the_score_that_was_set()
+    {
+        Assert.Equal(
+            """{"response":"success"}""",
+            (await CallAsync(_frontEnds[0], $"/setScore/Stone%20Curling/3/7/{Secret}/")).ToJsonString()
+        );
+        var response = await CallAsync(_frontEnds[0], "getScore/Stone%20Curling");
+        Assert.Equal("""{"Gaul":7,"Rome":3}""", response["scores"]!.ToJsonString());
+        Assert.Matches("^[0-9]{10}\\.[0-9]{6}$", (string)response["time"]!["Gaul"]!);
+    }
+
+    [Fact]
+    public async Task Concurrent_medal_increments_are_all_counted()
+    {
+        await Task.WhenAll(
+            Enumerable
+                .Range(0, 1000)
+                .Select(number => CallAsync(_frontEnds[number % 2], $"incrementMedalTally/Gaul/gold/{Secret}"))
+        );
+        await CallAsync(_database, $"increment_medal_tally/Gaul/Gold/{Secret}/1795173585.5");
+        var response = await CallAsync(_database, "query_medal_tally_by_team/Gaul");
+        Assert.Equal(
+            (1001, "1795173585.500000"),
+            ((int)response["medals"]!["Gold"]!, (string)response["time"]!["Gold"]!)
+        );
+    }
+
+    [Theory]
+    [InlineData("getMedalTally/Gual", "Invalid team 'Gual'")]
+    [InlineData("getScore/<script>", "Invalid game '<script>'")]
+    [InlineData("incrementMedalTally/Gaul/Tin/" + Secret, "Invalid Medal: 'Tin'")]
+    [InlineData("incrementMedalTally/Gaul/Gold/guess", "Authentication Failed 'guess'")]
+    [InlineData("setScore/Luge/-1/2/" + Secret, "Invalid Request '-1'")]
+    [InlineData("getScore", "Invalid Request '/getScore'")]
+    [InlineData("toString", "Invalid Request '/toString'")]
+    [InlineData("", "Invalid Request '/'")]
+    public async Task Invalid_request_fails_with_a_reason(string request, string reason)
+    {
+        var pendingResponse = CallAsync(_frontEnds[0], request);
+        await Eventually.TrueAsync("it is answered", () =>
+        {
+            _time.Advance(TimeSpan.FromSeconds(1)); // A wrong secret has to wait.
+            return pendingResponse.IsCompleted;
+        });
+        var response = await pendingResponse;
+        Assert.Equal(("failure", reason), ((string)response["response"]!, (string)response["message"]!));
+    }
+
+    [Fact]
+    public async Task Wrong_secret_delays_only_its_own_request()
+    {
+        var guess = CallAsync(_frontEnds[0], "signIn/guess");
+        Assert.Equal("success", (string)(await CallAsync(_frontEnds[0], $"signIn/{Secret}"))["response"]!);
+        Assert.False(guess.IsCompleted);
+        await Eventually.TrueAsync("the guess is answered", () =>
+        {
+            _time.Advance(TimeSpan.FromSeconds(1));
+            return guess.IsCompleted;
+        });
+    }
+
+    [Fact]
+    public async Task Dispatcher_balances_clients_and_reuses_a_released_front_end()
+    {
+        Assert.Equal(_frontEnds.Order(), new[] { await GetServerAsync(), await GetServerAsync() }.Order());
+        Assert.Equal(
+            "success",
+            (string)(await CallAsync(_dispatcher, $"releaseServer/http://{_frontEnds[1]}"))["response"]!
+        );
+        Assert.Equal(_frontEnds[1], await GetServerAsync());
+    }
+
+    private static string AllocateAddress() => $"127.0.0.1:{FreePorts.AllocateTcp()}";
+
+    private ScoreService CreateScoreService(IScoreStore store) => new(store, Secret, _time);
+
+    private async Task<ReplicatedScoreStore> JoinStoreAsync(IOrdoClient client)
+    {
+        var board = await client.GetTopic("olympics").JoinAsync<Scoreboard>();
+        _disposables.Add(board);
+        return new ReplicatedScoreStore(board, pullInterval: null, TimeProvider.System);
+    }
+
+    private async Task<ServerRegistry> RegisterAsync(IOrdoClient client, string address, ServerTier tier)
+    {
+        var servers = await client.GetTopic("olympics-servers").JoinAsync<ReplicatedRegistry>();
+        _disposables.Add(servers);
+        var self = new ServerEntry(address, tier, 1, 0);
+        await servers.SubmitAsync(new RegistryChange.Heartbeat(self));
+        return new ServerRegistry(servers, self);
+    }
+
+    private async Task<string> GetServerAsync() => (string)(await CallAsync(_dispatcher, "getServer"))["server"]!;
+
+    private async Task<JsonObject> CallAsync(string server, string request) =>
+        JsonNode
+            .Parse(
+                await _http.GetStringAsync(
+                    new Uri($"http://{server}/{request.TrimStart('/')}"),
+                    TestContext.Current.CancellationToken
+                )
+            )!
+            .AsObject();
+
+    private async Task<string> StartServerAsync(string address, Dictionary<(string, int), RpcHandler> methods)
+    {
+        var host = new KestrelHost();
+        _disposables.Add(host);
+        host.ListenHttp(IPEndPoint.Parse(address));
+        host.MapRoutes(app => app.Run(new RpcRouter(methods).HandleAsync));
+        await host.StartAsync(TestContext.Current.CancellationToken);
+        return address;
+    }
+}

@@ -1,0 +1,227 @@
+using System.Net;
+using System.Net.Http.Headers;
+using System.Text;
+using Grpc.Core;
+using Grpc.Net.Client;
+using Microsoft.AspNetCore.Routing;
+using Microsoft.Extensions.DependencyInjection;
+using Ordo.Protocol.V1;
+using Ordo.Server.Access;
+
+namespace Ordo.Server.Tests.Access;
+
+/// <summary>Once there is an admin, every path of every face wants to know who asks, and whether he may.</summary>
+public sealed class EndpointAuthorizationTests
+{
+    private const string AdminToken = "a-token-of-more-than-20";
+    private const string LimitedUserToken = "who-may-read-one-thing";
+
+    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task Every_nonpublic_HTTP_endpoint_requires_authentication_and_permission()
+    {
+        await using var cluster = new Hosting.TestCluster(1)
+        {
+            ConfigureOptions = options => options with { FirstAdminToken = AdminToken },
+        };
+        var server = await cluster.StartAsync(1);
+        using var http = new HttpClient { BaseAddress = cluster.CreateClient(1).Address };
+        await GrantLimitedUserAsync(http);
+
+        var publicRoutes = new List<string>();
+        var endpoints = server
+            .Services.GetRequiredService<EndpointDataSource>()
+            .Endpoints.OfType<RouteEndpoint>()
+            .Where(endpoint => !IsGrpc(endpoint))
+            .ToList();
+        foreach (var endpoint in endpoints)
+        {
+            foreach (var method in endpoint.Metadata.GetMetadata<IHttpMethodMetadata>()!.HttpMethods)
+            {
+                var path = string.Join(
+                    '/',
+                    endpoint.RoutePattern.PathSegments.Select(segment =>
+                        segment.Parts is [Microsoft.AspNetCore.Routing.Patterns.RoutePatternLiteralPart literal]
+                            ? literal.Content
+                            : "1"
+                    )
+                );
+                var anonymousStatus = await GetHttpStatusAsync(http, method, path, token: null);
+                if (anonymousStatus != HttpStatusCode.Unauthorized)
+                {
+                    publicRoutes.Add(endpoint.RoutePattern.RawText!);
+                    continue;
+                }
+
+                Assert.Equal(HttpStatusCode.Unauthorized, await GetHttpStatusAsync(http, method, path, "wrong"));
+                var requiredPermission = endpoint.Metadata.GetMetadata<PermissionRequirement>()?.Permission;
+                Assert.True(
+                    (await GetHttpStatusAsync(http, method, path, LimitedUserToken) == HttpStatusCode.Forbidden)
+                        == (requiredPermission != StateMachine.Permission.None),
+                    $"{method} {path}"
+                );
+            }
+        }
+
+        Assert.Equal(
+            [
+                "/",
+                "/api.js",
+                "/charts.js",
+                "/favicon.svg",
+                "/health/live",
+                "/health/ready",
+                "/openapi/{documentName}.json",
+                "/registers",
+                "/registers.js",
+                "/status.css",
+                "/status.js",
+            ],
+            publicRoutes.Order(StringComparer.Ordinal)
+        );
+    }
+
+    [Fact]
+    public async Task Every_gRPC_method_requires_authentication_and_checks_permissions()
+    {
+        await using var cluster = new Hosting.TestCluster(1)
+        {
+            ConfigureOptions = options => options with { FirstAdminToken = AdminToken },
+        };
+        await cluster.StartAsync(1);
+        using var http = new HttpClient { BaseAddress = cluster.CreateClient(1).Address };
+        await GrantLimitedUserAsync(http);
+
+        using var channel = GrpcChannel.ForAddress(http.BaseAddress!);
+        var permittedMethods = new List<string>();
+        foreach (
+            var method in new[]
+            {
+                Sequences.Descriptor,
+                Protocol.V1.Topics.Descriptor,
+                Protocol.V1.Cluster.Descriptor,
+            }.SelectMany(service => service.Methods)
+        )
+        {
+            Assert.Equal(StatusCode.Unauthenticated, await GetGrpcStatusAsync(channel, method, token: null));
+            Assert.Equal(StatusCode.Unauthenticated, await GetGrpcStatusAsync(channel, method, "wrong"));
+            if (await GetGrpcStatusAsync(channel, method, LimitedUserToken) != StatusCode.PermissionDenied)
+            {
+                permittedMethods.Add(method.Name);
+            }
+        }
+
+        Assert.Equal(
+            ["CloseSession", "Describe", "NextStream", "OpenSession", "PublishStream"],
+            permittedMethods.Order(StringComparer.Ordinal)
+        );
+
+        // Of a stream each item is judged by itself, and a right that comes or goes counts at once.
+        using var stream = new Sequences.SequencesClient(channel).NextStream(
+            CreateAuthHeaders(LimitedUserToken),
+            cancellationToken: Cancellation
+        );
+        Assert.Equal((int)StatusCode.PermissionDenied, await NextAsync(stream, "orders"));
+        await GrantLimitedUserAsync(http, "take");
+        Assert.Equal(0, await NextAsync(stream, "zzz-orders"));
+        await GrantLimitedUserAsync(http);
+        Assert.Equal((int)StatusCode.PermissionDenied, await NextAsync(stream, "zzz-orders"));
+    }
+
+    private static async Task<int> NextAsync(AsyncDuplexStreamingCall<NextFrame, NextReplyFrame> stream, string name)
+    {
+        await stream.RequestStream.WriteAsync(new NextFrame { Items = { new NextItem { Name = name } } }, Cancellation);
+        Assert.True(await stream.ResponseStream.MoveNext(Cancellation));
+        return Assert.Single(stream.ResponseStream.Current.Items).Code;
+    }
+
+    private static async Task GrantLimitedUserAsync(HttpClient http, string permission = "read")
+    {
+        var digest = Convert.ToHexStringLower(AuthenticationMiddleware.HashToken(LimitedUserToken));
+        await Eventually.TrueAsync("the user is known", async () =>
+            await GetHttpStatusAsync(
+                http,
+                "PUT",
+                "/v1/access/small",
+                AdminToken,
+                $$"""{"tokenSha256":"{{digest}}","{{permission}}":["zzz"]}"""
+            ) == HttpStatusCode.OK
+        );
+    }
+
+    private static async Task<HttpStatusCode> GetHttpStatusAsync(
+        HttpClient http,
+        string method,
+        string path,
+        string? token,
+        string body = ""
+    )
+    {
+        using var request = new HttpRequestMessage(new HttpMethod(method), path)
+        {
+            Content = method == "GET" ? null : new StringContent(body, Encoding.UTF8, "application/json"),
+        };
+        request.Headers.Authorization = token is null ? null : new AuthenticationHeaderValue("Bearer", token);
+        using var response = await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, Cancellation);
+        return response.StatusCode;
+    }
+
+    private static bool IsGrpc(RouteEndpoint endpoint) =>
+        endpoint.Metadata.Any(metadata => metadata.GetType().Name.Contains("Grpc", StringComparison.Ordinal))
+        || endpoint.DisplayName?.StartsWith("gRPC", StringComparison.Ordinal) == true;
+
+    private static Metadata CreateAuthHeaders(string? token) =>
+        token is null ? [] : new Metadata { { "authorization", $"Bearer {token}" } };
+
+    /// <summary>Calls a method with an empty message, and gives how it ended.</summary>
+    private static async Task<StatusCode> GetGrpcStatusAsync(
+        GrpcChannel channel,
+        Google.Protobuf.Reflection.MethodDescriptor descriptor,
+        string? token
+    )
+    {
+        var marshaller = new Marshaller<byte[]>(message => message, message => message);
+        var type =
+            descriptor.IsClientStreaming ? MethodType.DuplexStreaming
+            : descriptor.IsServerStreaming ? MethodType.ServerStreaming
+            : MethodType.Unary;
+        var method = new Method<byte[], byte[]>(
+            type,
+            descriptor.Service.FullName,
+            descriptor.Name,
+            marshaller,
+            marshaller
+        );
+        var options = new CallOptions(CreateAuthHeaders(token), cancellationToken: Cancellation);
+        try
+        {
+            switch (type)
+            {
+                case MethodType.Unary:
+                    await channel.CreateCallInvoker().AsyncUnaryCall(method, null, options, []);
+                    break;
+                case MethodType.ServerStreaming:
+                    await channel
+                        .CreateCallInvoker()
+                        .AsyncServerStreamingCall(method, null, options, [])
+                        .ResponseStream.MoveNext(Cancellation);
+                    break;
+                default:
+                    using (var call = channel.CreateCallInvoker().AsyncDuplexStreamingCall(method, null, options))
+                    {
+                        await call.RequestStream.CompleteAsync();
+                        await call.ResponseStream.MoveNext(Cancellation);
+                    }
+
+                    break;
+            }
+
+            return StatusCode.OK;
+        }
+        catch (RpcException failure)
+        {
+            return failure.StatusCode;
+        }
+    }
+}

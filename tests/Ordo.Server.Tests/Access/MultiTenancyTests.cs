@@ -1,0 +1,254 @@
+using System.Buffers.Binary;
+using System.Net;
+using Ordo.Client;
+using Ordo.Server.Access;
+using Ordo.Server.Tests.Hosting;
+using Ordo.StateMachine;
+using static Ordo.Server.Tests.Access.TestUsers;
+
+namespace Ordo.Server.Tests.Access;
+
+/// <summary>Users with few permissions can do their work, and cannot block each other.</summary>
+public sealed class MultiTenancyTests
+{
+    [Fact]
+    public async Task A_user_over_its_quota_gets_429_and_the_usage_is_listed()
+    {
+        await using var cluster = new TestCluster(1)
+        {
+            ConfigureOptions = options => options with { MaxTopicBytes = 1024 * 1024 },
+        };
+        await cluster.StartAsync(1);
+        var api = cluster.CreateClient(1);
+        var admin = await CreateUserAsync(api, "root", "admin");
+        var heavyUser = await CreateUserAsync(api, "greedy", "take", admin);
+        var lightUser = await CreateUserAsync(api, "modest", "take", admin);
+        Assert.Equal(HttpStatusCode.OK, (await PublishAsync(heavyUser)).Status);
+
+        var rejected = await PublishAsync(heavyUser);
+
+        Assert.Equal((HttpStatusCode.TooManyRequests, "topics-full"), (rejected.Status, rejected.ErrorCode));
+        Assert.Equal(HttpStatusCode.OK, (await PublishAsync(lightUser)).Status);
+        var quotas = (await api.SendAsync("GET", "/v1/cluster/quotas", headers: admin)).Json["quotas"]!.AsArray();
+        var row = quotas.Single(row => (string?)row!["user"] == "greedy" && (string?)row["resource"] == "messages")!;
+        Assert.Equal(256 * 1024, (long)row["maxBytes"]!);
+        Assert.InRange((long)row["bytes"]!, 200_000, 200_100);
+
+        await api.PutAsync("/v1/access/greedy", """{"take":[""],"quotaPercent":50}""", admin);
+        Assert.Equal(HttpStatusCode.OK, (await PublishAsync(heavyUser)).Status);
+
+        Task<TestResponse> PublishAsync((string, string) user) =>
+            api.SendAsync("POST", "/v1/topics/events/messages", new string('x', 200_000), "text/plain", user);
+    }
+
+    [Theory]
+    [InlineData("/v1/sequences/ids", """{"start":100}""")]
+    [InlineData("/v1/topics/events", """{"maxMessages":5}""")]
+    public async Task A_writer_can_redeclare_a_resource_that_an_admin_created(string path, string settings)
+    {
+        await using var cluster = new TestCluster(1);
+        await cluster.StartAsync(1);
+        var api = cluster.CreateClient(1);
+        var admin = await CreateUserAsync(api, "root", "admin");
+        var writer = await CreateUserAsync(api, "shop", "take", admin);
+
+        Assert.Equal(HttpStatusCode.Forbidden, (await api.PutAsync(path, settings, writer)).Status);
+        Assert.Equal(HttpStatusCode.Created, (await api.PutAsync(path, settings, admin)).Status);
+        Assert.Equal(HttpStatusCode.OK, (await api.PutAsync(path, settings, writer)).Status);
+    }
+
+    [Fact]
+    public async Task A_writer_can_run_a_replica_and_save_its_checkpoints()
+    {
+        var cancellation = TestContext.Current.CancellationToken;
+        await using var cluster = new TestCluster(1);
+        await cluster.StartAsync(1);
+        var api = cluster.CreateClient(1);
+        await CreateUserAsync(api, "shop", "take", await CreateUserAsync(api, "root", "admin"));
+        await using var client = new OrdoClient(
+            new OrdoClientOptions
+            {
+                Endpoints = [api.Address.Authority],
+                Token = "token-of-shop",
+                Timeout = Eventually.DefaultTimeout,
+            }
+        );
+        var topic = client.GetTopic("total");
+
+        await using var replica = await topic.JoinAsync<SumState>(
+            new ReplicaOptions { CheckpointInterval = 1 },
+            cancellation
+        );
+
+        await Eventually.TrueAsync("a checkpoint is saved", async () =>
+        {
+            await replica.SubmitAsync<int, int>(1, cancellationToken: cancellation);
+            return (await topic.GetAsync(cancellationToken: cancellation))!.CheckpointOffset > 0;
+        });
+    }
+
+    [Fact]
+    public async Task Failed_authentication_is_throttled_without_locking_out_valid_users()
+    {
+        await using var cluster = new TestCluster(1);
+        await cluster.StartAsync(1);
+        var api = cluster.CreateClient(1);
+        var admin = await CreateUserAsync(api, "root", "admin");
+
+        var guesses = await Task.WhenAll(
+            Enumerable
+                .Range(0, 4 * AuthenticationThrottle.BurstLimit)
+                .Select(guess => api.PostAsync("/v1/sessions", ("Authorization", $"Bearer guess-{guess}")))
+        );
+
+        Assert.Equal(
+            [HttpStatusCode.Unauthorized, HttpStatusCode.TooManyRequests],
+            guesses.Select(response => response.Status).Distinct().Order()
+        );
+        Assert.Equal(HttpStatusCode.Created, (await api.PostAsync("/v1/sessions", admin)).Status);
+    }
+
+    [Fact]
+    public async Task A_member_that_reports_ready_has_its_first_admin()
+    {
+        const string token = "a-token-of-more-than-20";
+        await using var cluster = new TestCluster(3)
+        {
+            ConfigureOptions = options => options with { FirstAdminToken = token },
+        };
+
+        // Two members form a quorum, but users can be created only after the third member has been seen.
+        await Task.WhenAll(cluster.StartAsync(1), cluster.StartAsync(2));
+        await Eventually.TrueAsync("only the first admin is missing", async () =>
+            (await cluster.CreateClient(1).GetAsync("/health/ready")).Text.Contains(
+                "first admin",
+                StringComparison.Ordinal
+            )
+        );
+        await cluster.StartAsync(3);
+        await Eventually.TrueAsync("the member is ready", async () =>
+            (await cluster.CreateClient(1).GetAsync("/health/ready")).Status == HttpStatusCode.OK
+        );
+
+        var users = await cluster
+            .CreateClient(1)
+            .SendAsync("GET", "/v1/access", headers: ("Authorization", $"Bearer {token}"));
+        Assert.Equal("admin", (string?)users.Json["users"]![0]!["name"]);
+    }
+
+    [Fact]
+    public async Task Incomplete_gRPC_messages_beyond_the_memory_limit_are_rejected()
+    {
+        var cancellation = TestContext.Current.CancellationToken;
+        await using var cluster = new TestCluster(1)
+        {
+            ConfigureOptions = options => options with { MemoryBytes = 128 * 1024 * 1024 },
+        };
+        await cluster.StartAsync(1);
+        using var http = new HttpClient
+        {
+            BaseAddress = cluster.CreateClient(1).Address,
+            Timeout = Eventually.DefaultTimeout,
+        };
+        using var abort = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+
+        // The limit is 4 MiB, so not all of these fit.
+        var calls = Enumerable
+            .Range(0, 6)
+            .Select(_ => new HttpRequestMessage(HttpMethod.Post, "/ordo.v1.Topics/Publish")
+            {
+                Version = HttpVersion.Version20,
+                VersionPolicy = HttpVersionPolicy.RequestVersionExact,
+                Content = new IncompleteMessageContent(abort.Token),
+            })
+            .Select(request => http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, abort.Token))
+            .ToList();
+
+        using var first = await await Task.WhenAny(calls);
+        Assert.Equal(["14"], first.Headers.GetValues("grpc-status"));
+        await abort.CancelAsync();
+    }
+
+    [Fact]
+    public async Task Rejects_reads_when_unread_responses_exceed_the_user_memory_share()
+    {
+        var cancellation = TestContext.Current.CancellationToken;
+        await using var cluster = new TestCluster(1)
+        {
+            ConfigureOptions = options => options with { MemoryBytes = 256 * 1024 * 1024 },
+        };
+        await cluster.StartAsync(1);
+        var api = cluster.CreateClient(1);
+        var admin = await CreateUserAsync(api, "root", "admin");
+        var (header, token) = await CreateUserAsync(api, "greedy", "read", admin);
+        const string path = "/v1/topics/events/messages";
+        await api.SendAsync("POST", path, new string('\u0001', 500_000), "text/plain", admin);
+        using var http = new HttpClient
+        {
+            BaseAddress = api.Address,
+            DefaultRequestVersion = HttpVersion.Version20,
+            DefaultVersionPolicy = HttpVersionPolicy.RequestVersionExact,
+        };
+        http.DefaultRequestHeaders.Add(header, token);
+
+        // Flow control keeps the first response, which is 3 MB as JSON, in the member's memory.
+        using var unread = await http.GetAsync(path, HttpCompletionOption.ResponseHeadersRead, cancellation);
+        using var second = await http.GetAsync(path, HttpCompletionOption.ResponseHeadersRead, cancellation);
+
+        Assert.Equal((HttpStatusCode.OK, HttpStatusCode.ServiceUnavailable), (unread.StatusCode, second.StatusCode));
+        Assert.Equal(HttpStatusCode.OK, (await api.SendAsync("GET", path, headers: admin)).Status);
+    }
+
+    [Fact]
+    public void One_user_cannot_reserve_all_request_memory()
+    {
+        var limiter = new RequestMemoryLimiter(maxBytes: 1000);
+        var heavyUser = new AccessUser("greedy", default, [new AccessRule(Permission.Write, "")]) { Id = 1 };
+
+        using (limiter.TryReserve(heavyUser, 200))
+        {
+            Assert.Null(limiter.TryReserve(heavyUser, 200));
+            using var other = limiter.TryReserve(heavyUser with { Id = 2 }, 200);
+            Assert.NotNull(other);
+            using var third = limiter.TryReserve(user: null, 500);
+            Assert.Null(limiter.TryReserve(user: null, 101));
+        }
+
+        Assert.NotNull(limiter.TryReserve(user: null, 500));
+        Assert.NotNull(limiter.TryReserve(user: null, 500));
+    }
+
+    /// <summary>A gRPC message of 1,000,000 bytes whose last byte is never sent.</summary>
+    private sealed class IncompleteMessageContent : HttpContent
+    {
+        private readonly CancellationToken _cancellation;
+
+        public IncompleteMessageContent(CancellationToken cancellation)
+        {
+            _cancellation = cancellation;
+            Headers.ContentType = new("application/grpc");
+        }
+
+        protected override async Task SerializeToStreamAsync(Stream stream, TransportContext? context)
+        {
+            var bytes = new byte[5 + 999_999];
+            BinaryPrimitives.WriteInt32BigEndian(bytes.AsSpan(1), 1_000_000);
+            await stream.WriteAsync(bytes, _cancellation);
+            await stream.FlushAsync(_cancellation);
+            await Task.Delay(Timeout.Infinite, _cancellation);
+        }
+
+        protected override bool TryComputeLength(out long length)
+        {
+            length = 0;
+            return false;
+        }
+    }
+
+    private sealed class SumState : IReplicatedState<int, int>
+    {
+        public int Value { get; set; }
+
+        public int Apply(int command) => Value += command;
+    }
+}

@@ -1,0 +1,28 @@
+using System.Net;
+using Ordo.Server.Access;
+using Ordo.Server.Tests.Hosting;
+
+namespace Ordo.Server.Tests.Access;
+
+internal static class TestUsers
+{
+    /// <summary>Creates a user with a permission on all names, and returns that user's authorization header.</summary>
+    /// <remarks>It retries, because a new cluster cannot have users until its members have seen each other.</remarks>
+    public static async Task<(string, string)> CreateUserAsync(
+        TestApiClient api,
+        string user,
+        string permission,
+        params (string, string)[] headers
+    )
+    {
+        var token = $"token-of-{user}";
+        var header = ("Authorization", $"Bearer {token}");
+        var hash = Convert.ToHexString(AuthenticationMiddleware.HashToken(token));
+        var body = $$"""{"tokenSha256":"{{hash}}","{{permission}}":[""]}""";
+        await Eventually.TrueAsync($"the user {user} is created", async () =>
+            (await api.PutAsync($"/v1/access/{user}", body, headers.Length > 0 ? headers : [header])).Status
+            == HttpStatusCode.OK
+        );
+        return header;
+    }
+}

@@ -1,0 +1,90 @@
+using System.Diagnostics.Metrics;
+using System.Text.Json.Nodes;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Time.Testing;
+using Ordo.Server.WebConsole;
+
+namespace Ordo.Server.Tests.WebConsole;
+
+public sealed class MetricsHistoryTests : IDisposable
+{
+    /// <summary>What the charts of a whole hour take, however much happened.</summary>
+    public const int MaxResponseBytes = 30_000;
+
+    private readonly FakeTimeProvider _time = new();
+    private readonly Meter _meter = new("Ordo");
+    private readonly Histogram<double> _requestDuration;
+    private readonly MetricsHistory _history;
+    private long _idCount;
+    private long _leaderId = 3;
+    private bool _isRunning = true;
+
+    public MetricsHistoryTests()
+    {
+        _requestDuration = _meter.CreateHistogram<double>("ordo.request.duration");
+        _meter.CreateObservableCounter("ordo.ids", () => CreateMeasurements(_idCount));
+        _meter.CreateObservableCounter("ordo.messages", () => CreateMeasurements(2 * _idCount));
+        _meter.CreateObservableGauge("ordo.leader", () => CreateMeasurements(_leaderId));
+        _history = new MetricsHistory(_meter, _time);
+    }
+
+    public void Dispose()
+    {
+        _history.Dispose();
+        _meter.Dispose();
+    }
+
+    [Fact]
+    public async Task Samples_rates_latency_and_leader_every_10_seconds()
+    {
+        _idCount = 50;
+        for (var ms = 1; ms <= 100; ms++)
+        {
+            _requestDuration.Record(ms / 1000.0);
+        }
+
+        AdvanceOneInterval();
+        _isRunning = false;
+        AdvanceOneInterval();
+        (_isRunning, _idCount, _leaderId) = (true, 51, 1);
+        AdvanceOneInterval();
+        var json = await GetHistoryJsonAsync();
+        Assert.Equal("[5,0,0.1]", json["ids"]!.ToJsonString());
+        Assert.Equal("[10,0,0.2]", json["messages"]!.ToJsonString());
+        Assert.Equal("[3,0,1]", json["leader"]!.ToJsonString());
+        Assert.InRange((double)json["p50Ms"]![0]!, 50, 57);
+        Assert.InRange((double)json["p99Ms"]![0]!, 99, 112);
+        Assert.Null(json["p50Ms"]![1]);
+    }
+
+    [Fact]
+    public async Task Retains_only_the_last_hour()
+    {
+        for (var sample = 1; sample <= 400; sample++)
+        {
+            _idCount += 100_000_000_000 + sample;
+            _requestDuration.Record(123.456789);
+            AdvanceOneInterval();
+        }
+
+        var json = await GetHistoryJsonAsync();
+        Assert.Equal(
+            (360, 10_000_000_004.1, 10_000_000_040),
+            (json["ids"]!.AsArray().Count, (double)json["ids"]![0]!, (double)json["ids"]![359]!)
+        );
+        Assert.InRange(json.ToJsonString().Length, 1000, MaxResponseBytes);
+    }
+
+    private void AdvanceOneInterval() => _time.Advance(TimeSpan.FromSeconds(10));
+
+    private IEnumerable<Measurement<long>> CreateMeasurements(long value) => _isRunning ? [new(value)] : [];
+
+    private async Task<JsonNode> GetHistoryJsonAsync()
+    {
+        using var body = new MemoryStream();
+        var context = new DefaultHttpContext { Response = { Body = body } };
+        await _history.HandleAsync(context);
+        await context.Response.CompleteAsync();
+        return JsonNode.Parse(body.ToArray())!;
+    }
+}

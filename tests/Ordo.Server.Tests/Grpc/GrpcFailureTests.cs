@@ -1,0 +1,320 @@
+using Grpc.Core;
+using Grpc.Net.Client;
+using Ordo.Protocol.V1;
+using Ordo.Server.Tests.Hosting;
+
+namespace Ordo.Server.Tests.Grpc;
+
+/// <summary>
+/// The two kinds of failure as clients of gRPC see them (PROMISES 15), on real ports and with real members; and clients
+/// that do not play along.
+/// </summary>
+public sealed class GrpcFailureTests
+{
+    private static readonly TimeSpan ShortDeadline = TimeSpan.FromMilliseconds(100);
+    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task Without_a_quorum_all_calls_except_local_reads_are_unavailable()
+    {
+        await using var cluster = new TestCluster(3)
+        {
+            ConfigureOptions = options => options with { RequestDeadline = ShortDeadline },
+        };
+        await cluster.StartAsync(1);
+        using var channel = CreateChannel(cluster, 1);
+        var unavailable = await AssertFailsAsync(
+            CreateSequencesClient(channel)
+                .NextAsync(new NextRequest { Name = "a" }, cancellationToken: Cancellation)
+                .ResponseAsync
+        );
+        Assert.Equal((StatusCode.Unavailable, "not-done"), GetStatusAndReason(unavailable));
+        Assert.Contains("No leader", unavailable.Status.Detail, StringComparison.Ordinal);
+        Assert.Equal(
+            (StatusCode.Unavailable, "not-done"),
+            GetStatusAndReason(
+                await AssertFailsAsync(
+                    CreateSequencesClient(channel)
+                        .GetAsync(new GetRequest { Name = "a" }, cancellationToken: Cancellation)
+                        .ResponseAsync
+                )
+            )
+        );
+        var localRead = new GetRequest { Name = "a", Level = ReadLevel.Local };
+        Assert.Equal(
+            (StatusCode.NotFound, "unknown-sequence"),
+            GetStatusAndReason(
+                await AssertFailsAsync(
+                    CreateSequencesClient(channel).GetAsync(localRead, cancellationToken: Cancellation).ResponseAsync
+                )
+            )
+        );
+        Assert.Equal(
+            (StatusCode.Unavailable, "not-done"),
+            GetStatusAndReason(await SendStreamItemAsync(channel, new NextItem { Number = 1, Name = "a" }))
+        );
+    }
+
+    [Fact]
+    public async Task Call_over_the_pending_limit_is_unavailable_and_the_others_complete()
+    {
+        await using var cluster = new TestCluster(2)
+        {
+            ConfigureOptions = options =>
+                options with
+                {
+                    MaxPendingRequests = 5,
+                    RequestDeadline = TimeSpan.FromMinutes(1),
+                },
+        };
+        await cluster.StartAsync(1);
+        using var channel = CreateChannel(cluster, 1);
+        var calls = Enumerable
+            .Range(0, 6)
+            .Select(_ =>
+                CreateSequencesClient(channel)
+                    .NextAsync(new NextRequest { Name = "a" }, cancellationToken: Cancellation)
+                    .ResponseAsync
+            )
+            .ToList();
+        var first = await Task.WhenAny(calls);
+        var unavailable = await AssertFailsAsync(first);
+        Assert.Equal((StatusCode.Unavailable, "not-done"), GetStatusAndReason(unavailable));
+        Assert.StartsWith("Busy: 5 commands wait", unavailable.Status.Detail, StringComparison.Ordinal);
+        await cluster.StartAsync(2);
+        var responses = await Task.WhenAll(calls.Where(task => task != first));
+        Assert.Equal([1, 2, 3, 4, 5], responses.Select(response => response.First).Order());
+    }
+
+    [Fact]
+    public async Task Unknown_outcome_is_reported_and_a_retry_with_the_same_key_resolves_it()
+    {
+        await using var cluster = CreateClusterWithLongElectionTimeout(ShortDeadline);
+        var (leader, follower) = await StartAndIsolateLeaderAsync(cluster);
+        using var channel = CreateChannel(cluster, leader);
+        var timedOut = await AssertFailsAsync(
+            CreateSequencesClient(channel)
+                .NextAsync(new NextRequest { Name = "a", Key = "k" }, cancellationToken: Cancellation)
+                .ResponseAsync
+        );
+        Assert.Equal((StatusCode.DeadlineExceeded, "unknown"), GetStatusAndReason(timedOut));
+        Assert.Contains("same key", timedOut.Status.Detail, StringComparison.Ordinal);
+        Assert.Equal(
+            (StatusCode.DeadlineExceeded, "unknown"),
+            GetStatusAndReason(
+                await SendStreamItemAsync(
+                    channel,
+                    new NextItem
+                    {
+                        Number = 1,
+                        Name = "b",
+                        Key = "k",
+                    }
+                )
+            )
+        );
+
+        await cluster.StartAsync(follower);
+        var retried = await RetryUntilSuccessAsync(() =>
+            CreateSequencesClient(channel)
+                .NextAsync(new NextRequest { Name = "a", Key = "k" }, cancellationToken: Cancellation)
+                .ResponseAsync
+        );
+        Assert.Equal((1, 1), (retried.First, retried.Last));
+        Assert.Equal(
+            1,
+            (
+                await RetryUntilSuccessAsync(() =>
+                    CreateSequencesClient(channel)
+                        .NextAsync(new NextRequest { Name = "b", Key = "k" }, cancellationToken: Cancellation)
+                        .ResponseAsync
+                )
+            ).First
+        );
+    }
+
+    [Fact]
+    public async Task Stream_applies_backpressure_when_the_client_does_not_read()
+    {
+        const int FrameCount = 100;
+        const int ItemsPerFrame = 1000;
+
+        // 8192 without an answer sent, and what two buffers of 64 KiB hold of answers of 10 bytes and more.
+        const int MaxBufferedItems = 8192 + (2 * 64 * 1024 / 10);
+        await using var cluster = new TestCluster(1);
+        await cluster.StartAsync(1);
+        using var channel = CreateChannel(cluster, 1);
+        using var call = CreateSequencesClient(channel).NextStream(cancellationToken: Cancellation);
+        var writeTask = WriteAsync();
+        for (var i = 0; i < 300; i++)
+        {
+            await RetryUntilSuccessAsync(() =>
+                CreateSequencesClient(channel)
+                    .NextAsync(new NextRequest { Name = "meanwhile" }, cancellationToken: Cancellation)
+                    .ResponseAsync
+            );
+        }
+
+        Assert.InRange(
+            (
+                await CreateSequencesClient(channel)
+                    .GetAsync(new GetRequest { Name = "a" }, cancellationToken: Cancellation)
+                    .ResponseAsync
+            ).Last,
+            1,
+            MaxBufferedItems
+        );
+        Assert.False(writeTask.IsCompleted);
+        var completedNumbers = new HashSet<ulong>();
+        await foreach (var frame in call.ResponseStream.ReadAllAsync(Cancellation))
+        {
+            Assert.All(frame.Items, item =>
+                Assert.True(item.Code == 0 && completedNumbers.Add(item.Number), $"{item}")
+            );
+        }
+
+        await writeTask;
+        Assert.Equal(FrameCount * ItemsPerFrame, completedNumbers.Count);
+
+        async Task WriteAsync()
+        {
+            for (var frame = 0; frame < FrameCount; frame++)
+            {
+                var firstNumber = (ulong)(frame * ItemsPerFrame) + 1;
+                await call.RequestStream.WriteAsync(
+                    new NextFrame
+                    {
+                        Items =
+                        {
+                            Enumerable
+                                .Range(0, ItemsPerFrame)
+                                .Select(item => new NextItem { Number = firstNumber + (ulong)item, Name = "a" }),
+                        },
+                    },
+                    Cancellation
+                );
+            }
+
+            await call.RequestStream.CompleteAsync();
+        }
+    }
+
+    [Fact]
+    public async Task Member_keeps_serving_after_a_stream_with_pending_items_is_canceled()
+    {
+        const int MaxPending = 5;
+        await using var cluster = CreateClusterWithLongElectionTimeout(TimeSpan.FromMinutes(1));
+        cluster.ConfigureOptions = Compose(cluster.ConfigureOptions, options =>
+            options with
+            {
+                MaxPendingRequests = MaxPending,
+            }
+        );
+        var (leader, follower) = await StartAndIsolateLeaderAsync(cluster);
+        using var channel = CreateChannel(cluster, leader);
+        using (var call = CreateSequencesClient(channel).NextStream(cancellationToken: Cancellation))
+        {
+            // The one that is one too many is answered: then the others wait.
+            await call.RequestStream.WriteAsync(
+                new NextFrame
+                {
+                    Items =
+                    {
+                        Enumerable
+                            .Range(1, MaxPending + 1)
+                            .Select(item => new NextItem { Number = (ulong)item, Name = "a" }),
+                    },
+                },
+                Cancellation
+            );
+            Assert.True(
+                await call.ResponseStream.MoveNext(Cancellation)
+                    && call.ResponseStream.Current.Items.Any(item => item.Reason == "not-done")
+            );
+        }
+
+        await cluster.StartAsync(follower);
+        var responses = await Task.WhenAll(
+            Enumerable
+                .Range(0, MaxPending)
+                .Select(_ =>
+                    RetryUntilSuccessAsync(() =>
+                        CreateSequencesClient(channel)
+                            .NextAsync(new NextRequest { Name = "a" }, cancellationToken: Cancellation)
+                            .ResponseAsync
+                    )
+                )
+        );
+        Assert.Equal(MaxPending, responses.DistinctBy(response => response.First).Count());
+    }
+
+    private static GrpcChannel CreateChannel(TestCluster cluster, int id) =>
+        GrpcChannel.ForAddress($"http://{cluster.Members[id - 1].Address}:{cluster.Members[id - 1].ApiPort}");
+
+    private static Sequences.SequencesClient CreateSequencesClient(GrpcChannel channel) => new(channel);
+
+    /// <summary>
+    /// Two members, of which a leader stays leader for long once it is alone: it resigns after an election time-out
+    /// without a majority, and that is far above what a test does until then on a busy machine. Its price is the wait
+    /// for the first election.
+    /// </summary>
+    private static TestCluster CreateClusterWithLongElectionTimeout(TimeSpan deadline) =>
+        new(2)
+        {
+            ConfigureOptions = options =>
+                options with
+                {
+                    RequestDeadline = deadline,
+                    ElectionTimeoutMin = 50 * ShortDeadline,
+                    ElectionTimeoutMax = 60 * ShortDeadline,
+                },
+        };
+
+    private static Func<T, T> Compose<T>(Func<T, T> first, Func<T, T> second) => value => second(first(value));
+
+    private static async Task<(int Leader, int Follower)> StartAndIsolateLeaderAsync(TestCluster cluster)
+    {
+        await Task.WhenAll(cluster.StartAsync(1), cluster.StartAsync(2));
+        using var channel = CreateChannel(cluster, 1);
+        await RetryUntilSuccessAsync(() =>
+            CreateSequencesClient(channel)
+                .NextAsync(new NextRequest { Name = "first" }, cancellationToken: Cancellation)
+                .ResponseAsync
+        );
+        var leader = (int)(await cluster.CreateClient(1).GetAsync("/v1/cluster")).Json["leader"]!;
+        await cluster.StopAsync(3 - leader);
+        return (leader, 3 - leader);
+    }
+
+    private static async Task<RpcException> AssertFailsAsync(Task call) =>
+        await Assert.ThrowsAsync<RpcException>(() => call);
+
+    private static (StatusCode, string?) GetStatusAndReason(RpcException failure) =>
+        (failure.StatusCode, failure.Trailers.GetValue("ordo-reason"));
+
+    private static (StatusCode, string?) GetStatusAndReason(NextItemReply reply) =>
+        ((StatusCode)reply.Code, reply.Reason);
+
+    private static async Task<NextItemReply> SendStreamItemAsync(GrpcChannel channel, NextItem item)
+    {
+        using var call = CreateSequencesClient(channel).NextStream(cancellationToken: Cancellation);
+        await call.RequestStream.WriteAsync(new NextFrame { Items = { item } }, Cancellation);
+        Assert.True(await call.ResponseStream.MoveNext(Cancellation));
+        return Assert.Single(call.ResponseStream.Current.Items);
+    }
+
+    private static async Task<T> RetryUntilSuccessAsync<T>(Func<Task<T>> call)
+    {
+        while (true)
+        {
+            try
+            {
+                return await call();
+            }
+            catch (RpcException failure) when (failure.Trailers.GetValue("ordo-reason") is "not-done" or "unknown")
+            {
+                Cancellation.ThrowIfCancellationRequested();
+            }
+        }
+    }
+}

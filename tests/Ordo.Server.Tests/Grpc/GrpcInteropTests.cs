@@ -1,0 +1,241 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Grpc.Core;
+using Ordo.Protocol.V1;
+using Ordo.Server.Grpc;
+using Ordo.Server.Tests.Hosting;
+
+namespace Ordo.Server.Tests.Grpc;
+
+/// <summary>
+/// What proto/ordo/v1 promises, as clients of other implementations of gRPC see it: codes, words, deadlines, limits.
+/// </summary>
+[Tier(TestTier.Integration)]
+public sealed class GrpcInteropTests(GrpcInteropTests.InteropClientsFixture clients)
+    : IClassFixture<GrpcInteropTests.InteropClientsFixture>
+{
+    private const string ServicePath = "ordo.v1.Sequences/";
+
+    public static TheoryData<string> Languages => ["python", "node"];
+
+    [Theory]
+    [MemberData(nameof(Languages))]
+    public async Task Ids_are_consecutive_and_a_retry_with_the_same_key_replays_them(string language)
+    {
+        var name = $"{language}:ids";
+        Assert.Equal((0, "", "", "1"), GetStatusAndFirstId(await NextAsync(language, new { name })));
+        Assert.Equal(
+            (0, "", "", "2"),
+            GetStatusAndFirstId(
+                await NextAsync(
+                    language,
+                    new
+                    {
+                        name,
+                        count = 3,
+                        key = "k",
+                    }
+                )
+            )
+        );
+        Assert.Equal((0, "", "", "5"), GetStatusAndFirstId(await NextAsync(language, new { name })));
+        var retried = await NextAsync(
+            language,
+            new
+            {
+                name,
+                count = 3,
+                key = "k",
+            }
+        );
+        Assert.Equal((0, "", "", "2"), GetStatusAndFirstId(retried));
+        Assert.True((bool)retried["replies"]![0]!["repeated"]!);
+    }
+
+    [Theory]
+    [MemberData(nameof(Languages))]
+    public async Task Errors_carry_a_status_code_and_a_reason(string language)
+    {
+        var name = $"{language}:words";
+        await NextAsync(language, new { name, key = "k" });
+        Assert.Equal(
+            (StatusCode.InvalidArgument, "invalid"),
+            GetStatusAndReason(await NextAsync(language, new { name = "ä" }))
+        );
+        Assert.Equal(
+            (StatusCode.NotFound, "unknown-sequence"),
+            GetStatusAndReason(await NextAsync(language, new { name = $"{name}:no", must_exist = true }))
+        );
+        Assert.Equal(
+            (StatusCode.FailedPrecondition, "key-reused"),
+            GetStatusAndReason(
+                await NextAsync(
+                    language,
+                    new
+                    {
+                        name,
+                        key = "k",
+                        count = 2,
+                    }
+                )
+            )
+        );
+        Assert.Equal(
+            (StatusCode.AlreadyExists, "differs"),
+            GetStatusAndReason(await clients.CallAsync(language, $"{ServicePath}Create", [new { name, start = 7 }]))
+        );
+        await clients.CallAsync(language, $"{ServicePath}Remove", [new { name }]);
+        Assert.Equal(
+            (StatusCode.FailedPrecondition, "removed"),
+            GetStatusAndReason(await NextAsync(language, new { name }))
+        );
+    }
+
+    [Theory]
+    [MemberData(nameof(Languages))]
+    public async Task Stream_returns_a_separate_result_for_each_item(string language)
+    {
+        var items = Enumerable
+            .Range(1, 300)
+            .Select(number => new { number, name = number % 3 == 0 ? "ä" : $"{language}:stream" })
+            .ToList();
+        var result = await clients.CallAsync(
+            language,
+            $"{ServicePath}NextStream",
+            [.. items.Chunk(50).Select(chunk => new { items = chunk })],
+            "stream_stream"
+        );
+        Assert.Equal((StatusCode.OK, ""), GetStatusAndReason(result));
+        var replyItems = result["replies"]!.AsArray().SelectMany(frame => frame!["items"]!.AsArray()).ToList();
+        Assert.Equal(items.Count, replyItems.DistinctBy(item => (string)item!["number"]!).Count());
+        Assert.Equal(items.Count / 3, replyItems.Count(item => (string?)item!["reason"] == "invalid"));
+        Assert.Equal(
+            items.Count * 2 / 3,
+            replyItems.Select(item => (string?)item!["last"]).Where(last => last is not null).Distinct().Count()
+        );
+    }
+
+    [Theory]
+    [MemberData(nameof(Languages))]
+    public async Task Message_size_limit_applies_after_decompression(string language)
+    {
+        var tooLong = new { name = new string('n', NextStreamHandler.MaxFrameBytes) };
+        Assert.Equal((StatusCode.ResourceExhausted, ""), GetStatusAndReason(await NextAsync(language, tooLong)));
+        Assert.Equal(
+            (StatusCode.ResourceExhausted, ""),
+            GetStatusAndReason(await clients.CallAsync(language, $"{ServicePath}Next", [tooLong], compress: true))
+        );
+        var withinLimit = new { name = $"{language}:packed", key = new string('k', 200) };
+        Assert.Equal(
+            (StatusCode.OK, ""),
+            GetStatusAndReason(await clients.CallAsync(language, $"{ServicePath}Next", [withinLimit], compress: true))
+        );
+    }
+
+    [Theory]
+    [MemberData(nameof(Languages))]
+    public async Task Call_without_a_quorum_returns_Unavailable_with_a_reason(string language)
+    {
+        await using var cluster = new TestCluster(3)
+        {
+            ConfigureOptions = options => options with { RequestDeadline = TimeSpan.FromMilliseconds(100) },
+        };
+        await cluster.StartAsync(1);
+        var requests = new object[] { new { name = "a" } };
+        Assert.Equal(
+            (StatusCode.Unavailable, "not-done"),
+            GetStatusAndReason(await clients.CallAsync(language, $"{ServicePath}Next", requests, cluster: cluster))
+        );
+    }
+
+    [Theory]
+    [MemberData(nameof(Languages))]
+    public async Task Call_ends_at_the_client_deadline(string language)
+    {
+        await using var cluster = new TestCluster(3)
+        {
+            ConfigureOptions = options => options with { RequestDeadline = TimeSpan.FromMinutes(2) },
+        };
+        await cluster.StartAsync(1);
+        var requests = new object[] { new { name = "a" } };
+        var status = GetStatusAndReason(
+            await clients.CallAsync(language, $"{ServicePath}Next", requests, timeout: 0.5, cluster: cluster)
+        );
+        Assert.Contains(status, new[] { (StatusCode.DeadlineExceeded, ""), (StatusCode.Unavailable, "not-done") }); // Whichever side's clock is first.
+    }
+
+    private Task<JsonNode> NextAsync(string language, object request) =>
+        clients.CallAsync(language, $"{ServicePath}Next", [request]);
+
+    private static (int, string, string, string) GetStatusAndFirstId(JsonNode result) =>
+        (
+            (int)result["code"]!,
+            (string)result["detail"]!,
+            (string)result["word"]!,
+            (string)result["replies"]![0]!["first"]!
+        );
+
+    private static (StatusCode, string) GetStatusAndReason(JsonNode result) =>
+        ((StatusCode)(int)result["code"]!, (string)result["word"]!);
+
+    /// <summary>
+    /// A member on a real port, and a program of each implementation, which skips the tests where it cannot be had.
+    /// </summary>
+    public sealed class InteropClientsFixture : IAsyncLifetime
+    {
+        private static readonly string[] PythonPackages = ["grpc", "google.protobuf"];
+        private static readonly string[] ProtoDescriptors = [SequencesReflection.Descriptor.SerializedData.ToBase64()];
+
+        private readonly TestCluster _cluster = new(1);
+        private readonly Dictionary<string, TestProcess> _processes = [];
+
+        public async ValueTask InitializeAsync() => await _cluster.StartAsync(1);
+
+        public async ValueTask DisposeAsync()
+        {
+            foreach (var process in _processes.Values)
+            {
+                await process.DisposeAsync();
+            }
+
+            await _cluster.DisposeAsync();
+        }
+
+        /// <summary>Makes a call; how it ended comes back, with its replies.</summary>
+        internal async Task<JsonNode> CallAsync(
+            string language,
+            string method,
+            object[] messages,
+            string kind = "unary_unary",
+            double timeout = 60,
+            bool compress = false,
+            TestCluster? cluster = null
+        )
+        {
+            if (!_processes.TryGetValue(language, out var process))
+            {
+                process =
+                    language == "python"
+                        ? Python.StartScript("peer.py", PythonPackages, ProtoDescriptors)
+                        : GrpcJs.StartScript("peer.js", ProtoDescriptors);
+                _processes.Add(language, process);
+            }
+
+            var member = (cluster ?? _cluster).Members[0];
+            await process.WriteInputLineAsync(
+                JsonSerializer.Serialize(
+                    new
+                    {
+                        address = $"{member.Address}:{member.ApiPort}",
+                        method,
+                        kind,
+                        messages,
+                        timeout,
+                        compress,
+                    }
+                )
+            );
+            return JsonNode.Parse(await process.WaitForNextOutputLineAsync(_ => true))!;
+        }
+    }
+}

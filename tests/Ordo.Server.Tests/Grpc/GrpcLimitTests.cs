@@ -1,0 +1,113 @@
+using Google.Protobuf;
+using Google.Protobuf.WellKnownTypes;
+using Grpc.Core;
+using Ordo.Protocol.V1;
+using Ordo.Server.Grpc;
+using Ordo.Server.Tests.Hosting;
+
+namespace Ordo.Server.Tests.Grpc;
+
+/// <summary>How much the gRPC face takes from anybody: what our own clients send at most, and not much more.</summary>
+public sealed class GrpcLimitTests(SingleMemberFixture member) : IClassFixture<SingleMemberFixture>
+{
+    private const string ServicePath = "/ordo.v1.Sequences/";
+
+    private readonly RawGrpcClient _client = new(member);
+
+    [Theory]
+    [InlineData("ordo.v1.Sequences/Next")]
+    [InlineData("ordo.v1.Sequences/NextStream")]
+    [InlineData("ordo.v1.Cluster/Describe")]
+    [InlineData("grpc.health.v1.Health/Check")]
+    [InlineData("grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo")]
+    public async Task Rejects_a_message_larger_than_the_maximum_frame_size(string method) =>
+        Assert.Equal(
+            (int)StatusCode.ResourceExhausted,
+            (await _client.CallAsync($"/{method}", CreatePaddedRequest(NextStreamHandler.MaxFrameBytes + 1))).Code
+        );
+
+    [Theory]
+    [InlineData("Next")]
+    [InlineData("Create")]
+    public async Task Malformed_message_returns_InvalidArgument(string method)
+    {
+        var invalidUtf8 = new BytesValue { Value = ByteString.CopyFrom(0xFF, 0xFE) }; // Where a text or a message stands.
+        var result = await _client.CallAsync(ServicePath + method, invalidUtf8);
+        Assert.Equal(((int)StatusCode.InvalidArgument, "invalid"), (result.Code, result.Reason));
+    }
+
+    [Fact]
+    public async Task Unknown_method_returns_Unimplemented() =>
+        Assert.Equal(
+            (int)StatusCode.Unimplemented,
+            (await _client.CallAsync(ServicePath + "Nothing", new NextRequest())).Code
+        );
+
+    [Fact]
+    public async Task Accepts_the_largest_frame_that_clients_send()
+    {
+        var frame = CreateFrame(NextStreamHandler.MaxFrameItems, index => new NextItem
+        {
+            Number = ulong.MaxValue - (ulong)index,
+            Name = new string('n', 200),
+            Count = uint.MaxValue,
+            MustExist = true,
+            Key = new string('k', 200),
+        });
+        Assert.InRange(frame.CalculateSize(), 400 * 1024, NextStreamHandler.MaxFrameBytes);
+        var result = await _client.CallAsync(ServicePath + "NextStream", frame);
+        Assert.Equal(
+            (0, NextStreamHandler.MaxFrameItems),
+            (result.Code, result.Messages.Sum(message => NextReplyFrame.Parser.ParseFrom(message).Items.Count))
+        );
+    }
+
+    [Fact]
+    public async Task Rejects_a_frame_with_too_many_items_without_applying_any()
+    {
+        var result = await _client.CallAsync(
+            ServicePath + "NextStream",
+            CreateFrame(NextStreamHandler.MaxFrameItems + 1, index => new NextItem
+            {
+                Number = (ulong)index + 1,
+                Name = "limit:items",
+            })
+        );
+        Assert.Equal((int)StatusCode.InvalidArgument, result.Code);
+        Assert.Equal("A frame has 1025 items; allowed: at most 1024.", result.Detail);
+        Assert.Equal(
+            (int)StatusCode.NotFound,
+            (await _client.CallAsync(ServicePath + "Get", new GetRequest { Name = "limit:items" })).Code
+        );
+    }
+
+    /// <summary>
+    /// A message of exactly so many bytes, which every method can parse: a field that none of them knows.
+    /// </summary>
+    private static NextRequest CreatePaddedRequest(int bytes)
+    {
+        const int Tag = (2000 << 3) | 2;
+        var message = new NextRequest();
+        var buffer = new MemoryStream();
+        using (var output = new CodedOutputStream(buffer, leaveOpen: true))
+        {
+            output.WriteTag(Tag);
+            output.WriteBytes(
+                ByteString.CopyFrom(
+                    new byte[
+                        bytes
+                            - CodedOutputStream.ComputeRawVarint32Size(Tag)
+                            - CodedOutputStream.ComputeRawVarint32Size((uint)bytes)
+                    ]
+                )
+            );
+        }
+
+        message.MergeFrom(buffer.ToArray());
+        Assert.Equal(bytes, message.CalculateSize());
+        return message;
+    }
+
+    private static NextFrame CreateFrame(int itemCount, Func<int, NextItem> createItem) =>
+        new() { Items = { Enumerable.Range(0, itemCount).Select(createItem) } };
+}

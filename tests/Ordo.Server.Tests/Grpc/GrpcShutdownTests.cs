@@ -1,0 +1,109 @@
+using Google.Protobuf;
+using Grpc.Core;
+using Grpc.Net.Client;
+using Microsoft.AspNetCore.Hosting.Server;
+using Microsoft.AspNetCore.TestHost;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Ordo.Protocol.V1;
+using Ordo.Server.Tests.Hosting;
+using Ordo.Server.Tests.Runtime;
+
+namespace Ordo.Server.Tests.Grpc;
+
+/// <summary>
+/// A member that stops ends every stream with a status of its own. Without a socket: the client of .NET may lose a
+/// status that a reset follows.
+/// </summary>
+public sealed class GrpcShutdownTests
+{
+    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task Open_streams_end_as_unavailable_when_the_member_stops()
+    {
+        await using var member = new SingleMemberFixture();
+        await member.InitializeAsync();
+        var server = (TestServer)member.Services.GetRequiredService<IServer>();
+        using var channel = GrpcChannel.ForAddress(
+            server.BaseAddress,
+            new GrpcChannelOptions { HttpHandler = server.CreateHandler() }
+        );
+        var sequences = new Sequences.SequencesClient(channel);
+        using var usedStream = sequences.NextStream(cancellationToken: Cancellation);
+        Assert.Equal(1, (await SendStreamItemAsync(usedStream, new NextItem { Number = 1, Name = "a" })).First);
+        using var idleStream = sequences.NextStream(cancellationToken: Cancellation);
+        Assert.Equal(
+            (int)StatusCode.NotFound,
+            (
+                await SendStreamItemAsync(
+                    idleStream,
+                    new NextItem
+                    {
+                        Number = 1,
+                        Name = "b",
+                        MustExist = true,
+                    }
+                )
+            ).Code
+        );
+
+        var finalStatuses = Task.WhenAll(ReadFinalStatusAsync(usedStream), ReadFinalStatusAsync(idleStream));
+        await member.Server.StopAsync();
+        Assert.All(await finalStatuses, status => Assert.Equal((StatusCode.Unavailable, "not-done"), status));
+    }
+
+    [Fact]
+    public async Task Stalled_subscription_ends_as_unavailable_when_the_member_stops()
+    {
+        using var log = new RecordingLogger();
+        await using var member = new SingleMemberFixture { LoggerFactory = log };
+        await member.InitializeAsync();
+        var server = (TestServer)member.Services.GetRequiredService<IServer>();
+        using var channel = GrpcChannel.ForAddress(
+            server.BaseAddress,
+            new GrpcChannelOptions { HttpHandler = server.CreateHandler() }
+        );
+        var topics = new Protocol.V1.Topics.TopicsClient(channel);
+        var message = new NewMessage { Data = ByteString.CopyFrom(new byte[200_000]) };
+        var request = new PublishRequest
+        {
+            Topic = "a",
+            Publication = new Publication { Messages = { message } },
+        };
+        await topics.PublishAsync(request, cancellationToken: Cancellation);
+
+        // The first write sends the headers. It cannot complete, because the message exceeds the response buffer.
+        using var call = topics.Subscribe(
+            new SubscribeRequest { Topic = "a", Next = 1 },
+            cancellationToken: Cancellation
+        );
+        await call.ResponseHeadersAsync;
+        await log.WaitForAsync(LogLevel.Trace, "Serialized 'Ordo.Protocol.V1.MessageFrame'");
+        await member.Server.StopAsync();
+
+        await log.WaitForAsync(LogLevel.Information, "Executed endpoint 'gRPC - /ordo.v1.Topics/Subscribe'");
+        Assert.Empty(log.GetMessages(LogLevel.Error));
+        Assert.Contains(log.GetMessages(LogLevel.Information), line =>
+            line.Contains("'Unavailable'", StringComparison.Ordinal)
+        );
+    }
+
+    private static async Task<NextItemReply> SendStreamItemAsync(
+        AsyncDuplexStreamingCall<NextFrame, NextReplyFrame> call,
+        NextItem item
+    )
+    {
+        await call.RequestStream.WriteAsync(new NextFrame { Items = { item } }, Cancellation);
+        Assert.True(await call.ResponseStream.MoveNext(Cancellation));
+        return Assert.Single(call.ResponseStream.Current.Items);
+    }
+
+    private static async Task<(StatusCode, string?)> ReadFinalStatusAsync(
+        AsyncDuplexStreamingCall<NextFrame, NextReplyFrame> call
+    )
+    {
+        var exception = await Assert.ThrowsAsync<RpcException>(() => call.ResponseStream.MoveNext(Cancellation));
+        return (exception.StatusCode, exception.Trailers.GetValue("ordo-reason") ?? throw exception);
+    }
+}

@@ -1,0 +1,427 @@
+using Google.Protobuf;
+using Grpc.Core;
+using Ordo.Protocol.V1;
+using Ordo.Server.Grpc;
+using Ordo.Server.Tests.Hosting;
+using Ordo.StateMachine;
+using SessionRequest = Ordo.Protocol.V1.SessionRequest;
+
+namespace Ordo.Server.Tests.Grpc;
+
+/// <summary>The gRPC face: what proto/ordo/v1 says, call by call.</summary>
+public sealed class SequencesServiceTests(SingleMemberFixture member) : IClassFixture<SingleMemberFixture>
+{
+    private const string ServicePath = "/ordo.v1.Sequences/";
+
+    private readonly RawGrpcClient _client = new(member);
+
+    [Fact]
+    public async Task Ids_are_consecutive_and_a_retry_with_the_same_key_replays_them()
+    {
+        Assert.Equal((1, 1, 1), ToRange(await NextAsync(new NextRequest { Name = "g:a" })));
+        var keyed = await NextAsync(
+            new NextRequest
+            {
+                Name = "g:a",
+                Count = 5,
+                Key = "k",
+            }
+        );
+        Assert.Equal((2, 6, 1), ToRange(keyed));
+        Assert.True(keyed.KeyExpiresMs > 0 && !keyed.Repeated);
+        var retried = await NextAsync(
+            new NextRequest
+            {
+                Name = "g:a",
+                Count = 5,
+                Key = "k",
+            }
+        );
+        Assert.Equal((2, 6, true), (retried.First, retried.Last, retried.Repeated));
+        Assert.Equal(
+            (2, 6, 1),
+            ToRange(
+                await _client.CallUnaryAsync<NextReply>(
+                    ServicePath + "GetKey",
+                    new GetKeyRequest { Name = "g:a", Key = "k" }
+                )
+            )
+        );
+        var reused = await _client.CallAsync(ServicePath + "Next", new NextRequest { Name = "g:a", Key = "k" });
+        Assert.Equal((int)StatusCode.FailedPrecondition, reused.Code);
+    }
+
+    [Fact]
+    public async Task Creates_gets_lists_updates_and_removes_a_sequence()
+    {
+        var created = await _client.CallUnaryAsync<Sequence>(
+            ServicePath + "Create",
+            new CreateRequest
+            {
+                Name = "g:made",
+                Start = 10,
+                Step = 5,
+            }
+        );
+        Assert.Equal(
+            new Sequence
+            {
+                Name = "g:made",
+                Start = 10,
+                Step = 5,
+                Last = 5,
+                KeyRetentionMs = 604_800_000,
+            },
+            created
+        );
+        Assert.True(
+            (
+                await _client.CallUnaryAsync<Sequence>(
+                    ServicePath + "Create",
+                    new CreateRequest
+                    {
+                        Name = "g:made",
+                        Start = 10,
+                        Step = 5,
+                    }
+                )
+            ).Existed
+        );
+        Assert.Equal((10, 15, 5), ToRange(await NextAsync(new NextRequest { Name = "g:made", Count = 2 })));
+        foreach (var level in new[] { ReadLevel.Linearizable, ReadLevel.Local })
+        {
+            var fetched = await _client.CallUnaryAsync<Sequence>(
+                ServicePath + "Get",
+                new GetRequest { Name = "g:made", Level = level }
+            );
+            Assert.Equal((10, 15), (fetched.Start, fetched.Last));
+            var listed = await _client.CallUnaryAsync<ListReply>(
+                ServicePath + "List",
+                new ListRequest
+                {
+                    After = "g:m",
+                    Limit = 1,
+                    Level = level,
+                }
+            );
+            Assert.Equal(fetched, Assert.Single(listed.Sequences));
+        }
+
+        var changed = await _client.CallUnaryAsync<Sequence>(
+            ServicePath + "SetKeyRetention",
+            new SetKeyRetentionRequest { Name = "g:made", KeyRetentionMs = 1000 }
+        );
+        Assert.Equal(new Sequence(created) { Last = 15, KeyRetentionMs = 1000 }, changed);
+        await _client.CallUnaryAsync<RemoveReply>(ServicePath + "Remove", new RemoveRequest { Name = "g:made" });
+        Assert.Equal(
+            (int)StatusCode.NotFound,
+            (await _client.CallAsync(ServicePath + "Remove", new RemoveRequest { Name = "g:made" })).Code
+        );
+    }
+
+    [Fact]
+    public async Task Repeated_session_request_is_applied_once()
+    {
+        var session = (
+            await _client.CallUnaryAsync<OpenSessionReply>(ServicePath + "OpenSession", new OpenSessionRequest())
+        ).SessionId;
+        var request = new NextRequest
+        {
+            Name = "g:s",
+            Session = new SessionRequest
+            {
+                SessionId = session,
+                Number = 1,
+                LowestAwaited = 1,
+            },
+        };
+        var first = await NextAsync(request);
+        var retried = await NextAsync(request);
+        Assert.Equal(first, retried);
+        await _client.CallUnaryAsync<CloseSessionReply>(
+            ServicePath + "CloseSession",
+            new CloseSessionRequest { SessionId = session }
+        );
+        Assert.Equal((int)StatusCode.FailedPrecondition, (await _client.CallAsync(ServicePath + "Next", request)).Code);
+    }
+
+    public static TheoryData<string, IMessage, StatusCode, string> RejectedRequests =>
+        new()
+        {
+            {
+                "Next",
+                new NextRequest { Name = "a b" },
+                StatusCode.InvalidArgument,
+                "invalid"
+            },
+            {
+                "Next",
+                new NextRequest { Name = "g:x", Count = 100_001 },
+                StatusCode.InvalidArgument,
+                "invalid"
+            },
+            {
+                "Next",
+                new NextRequest { Name = "g:x", Count = uint.MaxValue },
+                StatusCode.InvalidArgument,
+                "invalid"
+            },
+            {
+                "Next",
+                new NextRequest { Name = "g:x", Key = "a key" },
+                StatusCode.InvalidArgument,
+                "invalid"
+            },
+            {
+                "Next",
+                new NextRequest { Name = "g:x", Session = new SessionRequest() },
+                StatusCode.InvalidArgument,
+                "invalid"
+            },
+            {
+                "Next",
+                new NextRequest { Name = "g:nobody", MustExist = true },
+                StatusCode.NotFound,
+                "unknown-sequence"
+            },
+            {
+                "SetKeyRetention",
+                new SetKeyRetentionRequest { Name = "g:x" },
+                StatusCode.InvalidArgument,
+                "invalid"
+            },
+            {
+                "SetKeyRetention",
+                new SetKeyRetentionRequest { Name = "g:nobody", KeyRetentionMs = 1000 },
+                StatusCode.NotFound,
+                "unknown-sequence"
+            },
+            {
+                "Create",
+                new CreateRequest { Name = "g:x", Start = -1 },
+                StatusCode.InvalidArgument,
+                "invalid"
+            },
+            {
+                "Create",
+                new CreateRequest { Name = "g:x", Step = -1 },
+                StatusCode.InvalidArgument,
+                "invalid"
+            },
+            {
+                "Get",
+                new GetRequest { Name = "g:nobody" },
+                StatusCode.NotFound,
+                "unknown-sequence"
+            },
+            {
+                "Get",
+                new GetRequest { Name = "g:x", Level = (ReadLevel)7 },
+                StatusCode.InvalidArgument,
+                "invalid"
+            },
+            {
+                "List",
+                new ListRequest { Limit = 1001 },
+                StatusCode.InvalidArgument,
+                "invalid"
+            },
+            {
+                "List",
+                new ListRequest { After = "a b" },
+                StatusCode.InvalidArgument,
+                "invalid"
+            },
+            {
+                "GetKey",
+                new GetKeyRequest { Name = "g:nobody", Key = "k" },
+                StatusCode.NotFound,
+                "unknown-key"
+            },
+            {
+                "CloseSession",
+                new CloseSessionRequest { SessionId = 4711 },
+                StatusCode.NotFound,
+                "session-unknown"
+            },
+        };
+
+    [Theory]
+    [MemberData(nameof(RejectedRequests), DisableDiscoveryEnumeration = true)]
+    public async Task Rejected_request_returns_a_status_a_reason_and_a_message(
+        string method,
+        IMessage request,
+        StatusCode expected,
+        string reason
+    )
+    {
+        var result = await _client.CallAsync(ServicePath + method, request);
+        Assert.Equal(((int)expected, reason), (result.Code, result.Reason));
+        Assert.NotEmpty(result.Detail);
+        Assert.Empty(result.Messages);
+    }
+
+    [Fact]
+    public async Task Mismatched_create_and_exhaustion_have_distinct_status_codes()
+    {
+        await _client.CallUnaryAsync<Sequence>(
+            ServicePath + "Create",
+            new CreateRequest { Name = "g:end", Start = long.MaxValue - 1 }
+        );
+        Assert.Equal(
+            (int)StatusCode.AlreadyExists,
+            (await _client.CallAsync(ServicePath + "Create", new CreateRequest { Name = "g:end", Start = 1 })).Code
+        );
+        Assert.Equal(
+            (int)StatusCode.OutOfRange,
+            (await _client.CallAsync(ServicePath + "Next", new NextRequest { Name = "g:end", Count = 3 })).Code
+        );
+    }
+
+    [Fact]
+    public async Task Stream_returns_a_separate_result_for_each_item()
+    {
+        var result = await _client.CallAsync(
+            ServicePath + "NextStream",
+            new NextFrame
+            {
+                Items =
+                {
+                    new NextItem { Number = 7, Name = "g:stream" },
+                    new NextItem
+                    {
+                        Number = 8,
+                        Name = "g:stream",
+                        Count = 10,
+                    },
+                },
+            },
+            new NextFrame
+            {
+                Items =
+                {
+                    new NextItem { Number = 9, Name = "bad name" },
+                    new NextItem
+                    {
+                        Number = 10,
+                        Name = "g:none",
+                        MustExist = true,
+                    },
+                },
+            },
+            new NextFrame(),
+            new NextFrame
+            {
+                Items =
+                {
+                    new NextItem
+                    {
+                        Number = 11,
+                        Name = "g:stream",
+                        Key = "k",
+                    },
+                    new NextItem
+                    {
+                        Number = 12,
+                        Name = "g:stream",
+                        Key = "k",
+                    },
+                },
+            }
+        );
+        Assert.Equal(0, result.Code);
+        var items = result
+            .Messages.SelectMany(message => NextReplyFrame.Parser.ParseFrom(message).Items)
+            .ToDictionary(item => item.Number);
+        Assert.Equal((IEnumerable<ulong>)[7, 8, 9, 10, 11, 12], items.Keys.Order());
+        Assert.Equal((0, 1, 1), (items[7].Code, items[7].First, items[7].Last));
+        Assert.Equal((2, 11, 1), (items[8].First, items[8].Last, items[8].Step));
+        Assert.Equal(((int)StatusCode.InvalidArgument, (int)StatusCode.NotFound), (items[9].Code, items[10].Code));
+        Assert.All([items[9], items[10]], item => Assert.NotEmpty(item.Detail));
+        Assert.Equal(["invalid", "unknown-sequence"], [items[9].Reason, items[10].Reason]);
+        Assert.Equal((12, 12, true), (items[11].First, items[12].First, items[11].Repeated ^ items[12].Repeated));
+    }
+
+    [Fact]
+    public async Task Stream_responds_to_every_rejected_item_with_a_maximum_length_name()
+    {
+        var frames = Enumerable
+            .Range(0, 100)
+            .Select(frame => new NextFrame
+            {
+                Items =
+                {
+                    Enumerable
+                        .Range(0, 200)
+                        .Select(item => new NextItem
+                        {
+                            Number = (ulong)((frame * 200) + item),
+                            Name = new string('n', 200),
+                            MustExist = true,
+                        }),
+                },
+            });
+        var result = await _client.CallAsync(ServicePath + "NextStream", [.. frames]);
+        var items = result.Messages.SelectMany(message => NextReplyFrame.Parser.ParseFrom(message).Items).ToList();
+        Assert.Equal((0, 20_000), (result.Code, items.DistinctBy(item => item.Number).Count()));
+        Assert.All(items, item => Assert.Equal((int)StatusCode.NotFound, item.Code));
+    }
+
+    [Fact]
+    public void Every_failed_command_status_maps_to_a_gRPC_status_and_message()
+    {
+        foreach (var status in Enum.GetValues<CommandStatus>().Except([CommandStatus.None, CommandStatus.Ok]))
+        {
+            var error = GrpcError.From(CommandResult.FromStatus(status), new NextIdsCommand("g:x"));
+            Assert.True(
+                error is { Status: { StatusCode: > StatusCode.Unknown, Detail.Length: > 0 }, Reason.Length: > 0 },
+                $"{status}: {error}"
+            );
+            Assert.DoesNotContain("/v1/", error.Status.Detail, StringComparison.Ordinal);
+        }
+    }
+
+    [Fact]
+    public async Task Stream_of_many_frames_has_no_lost_or_duplicate_items()
+    {
+        const int FrameCount = 200;
+        const int ItemsPerFrame = 100;
+        var frames = Enumerable
+            .Range(0, FrameCount)
+            .Select(frame => new NextFrame
+            {
+                Items =
+                {
+                    Enumerable
+                        .Range(0, ItemsPerFrame)
+                        .Select(item => new NextItem
+                        {
+                            Number = (ulong)((frame * ItemsPerFrame) + item + 1),
+                            Name = "g:many",
+                        }),
+                },
+            });
+        var result = await _client.CallAsync(ServicePath + "NextStream", [.. frames]);
+        var items = result.Messages.SelectMany(message => NextReplyFrame.Parser.ParseFrom(message).Items).ToList();
+        Assert.All(items, item => Assert.Equal((0, (long)item.Number), (item.Code, item.First)));
+        Assert.Equal(FrameCount * ItemsPerFrame, items.DistinctBy(item => item.Number).Count());
+        Assert.Equal(FrameCount * ItemsPerFrame, items.Count);
+    }
+
+    [Fact]
+    public async Task Describe_returns_the_cluster_id_leader_and_members()
+    {
+        var cluster = await _client.CallUnaryAsync<DescribeReply>("/ordo.v1.Cluster/Describe", new DescribeRequest());
+        Assert.Equal((1u, 1u), (cluster.Leader, cluster.AnsweredBy));
+        Assert.NotEqual(Guid.Empty, Guid.Parse(cluster.ClusterId));
+        Assert.Equal(
+            ("leader", true, 1u),
+            (cluster.Members.Single().Role, cluster.Members.Single().Voter, cluster.Members.Single().Id)
+        );
+    }
+
+    private Task<NextReply> NextAsync(NextRequest request) =>
+        _client.CallUnaryAsync<NextReply>(ServicePath + "Next", request);
+
+    private static (long First, long Last, long Step) ToRange(NextReply reply) => (reply.First, reply.Last, reply.Step);
+}

@@ -1,0 +1,44 @@
+using System.Net;
+using Grpc.Core;
+using Grpc.Net.Client;
+using Ordo.Server.Tests.Hosting;
+
+namespace Ordo.Server.Tests.Grpc;
+
+/// <summary>
+/// Requests beside the methods of the gRPC face: clients of gRPC get its status, everybody else what HTTP has for it.
+/// </summary>
+public sealed class UnmatchedRequestTests(ListeningMemberFixture member) : IClassFixture<ListeningMemberFixture>
+{
+    [Theory]
+    [InlineData("ordo.v1.Sequences", "Nothing")]
+    [InlineData("ordo.v1.Nothing", "Next")]
+    public async Task Unknown_gRPC_service_or_method_returns_Unimplemented(string service, string method)
+    {
+        using var channel = GrpcChannel.ForAddress(member.Api.Address);
+        var emptyMarshaller = Marshallers.Create<string>(_ => [], _ => "");
+        using var call = channel
+            .CreateCallInvoker()
+            .AsyncUnaryCall(
+                new Method<string, string>(MethodType.Unary, service, method, emptyMarshaller, emptyMarshaller),
+                host: null,
+                default,
+                ""
+            );
+        Assert.Equal(
+            StatusCode.Unimplemented,
+            (await Assert.ThrowsAsync<RpcException>(() => call.ResponseAsync)).StatusCode
+        );
+    }
+
+    [Theory]
+    [InlineData("POST", "/v1/nothing", HttpStatusCode.NotFound)]
+    [InlineData("POST", "/ordo.v1.Sequences/Nothing", HttpStatusCode.NotFound)]
+    [InlineData("POST", "/v1/cluster", HttpStatusCode.MethodNotAllowed)]
+    [InlineData("POST", "/ordo.v1.Sequences/Next", HttpStatusCode.UnsupportedMediaType)]
+    public async Task Unmatched_HTTP_request_gets_the_standard_status_code(
+        string method,
+        string path,
+        HttpStatusCode expected
+    ) => Assert.Equal(expected, (await member.Api.SendAsync(method, path, "{}")).Status);
+}

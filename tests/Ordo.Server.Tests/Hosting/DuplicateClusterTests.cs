@@ -1,0 +1,303 @@
+using System.Net;
+using System.Net.Sockets;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using Microsoft.Extensions.Logging.Abstractions;
+using Ordo.Client;
+using Ordo.Primitives;
+using Ordo.Replication;
+using Ordo.Replication.Wire;
+using Ordo.Server.Options;
+using Ordo.Server.Runtime;
+using Ordo.Server.Tests.Embedded;
+using Ordo.StateMachine;
+
+namespace Ordo.Server.Tests.Hosting;
+
+/// <summary>Members on real ports lose their data and start again with <c>bootstrap</c> on.</summary>
+public sealed class DuplicateClusterTests : IAsyncDisposable
+{
+    /// <summary>A discovery period that does not end during a test.</summary>
+    private static readonly TimeSpan LongDiscoveryPeriod = TimeSpan.FromMinutes(10);
+
+    private readonly TemporaryFolder _folder = new();
+    private readonly IReadOnlyList<ClusterFileMember> _members;
+    private readonly Dictionary<int, OrdoServer> _runningServers = [];
+    private TlsFiles _tls = new("", "", "");
+
+    public DuplicateClusterTests() => _members = TestCluster.CreateMembers(_folder, 3);
+
+    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("orders")]
+    [Tier(TestTier.Integration)]
+    public async Task Wiped_first_member_of_a_grown_cluster_rejoins_instead_of_bootstrapping(string clusterName)
+    {
+        await StartAsync(1, configuredMembers: 1, clusterName);
+        Assert.Equal(1, await NextIdAsync(1));
+        foreach (var id in new[] { 2, 3 })
+        {
+            await StartAsync(id, configuredMembers: 3, clusterName);
+            var address = $"127.0.0.1:{_members[id - 1].PeerPort}";
+            await Eventually.TrueAsync($"member {id} is added", async () =>
+            {
+                await GetHost(1).AddMemberAsync(Principal.System, address, isLearner: false, Eventually.DefaultTimeout);
+                return GetHost(id).BootstrapState == BootstrapState.Bootstrapped;
+            });
+            Assert.Equal(id, await NextIdAsync(id));
+        }
+
+        await Eventually.TrueAsync("all members vote", async () =>
+            (await GetHost(1).GetClusterStatusAsync()).Members.All(member => member.Voter)
+        );
+        await StopAndWipeAsync(1);
+        await StartAsync(1, configuredMembers: 1, clusterName, LongDiscoveryPeriod);
+        await WaitForStateAsync(1, BootstrapState.DataLost);
+
+        await Eventually.TrueAsync("member 1 is replaced", async () =>
+            await GetHost(2)
+                .ChangeMembershipAsync(Principal.System, new MembershipChange.Replace(1), Eventually.DefaultTimeout)
+                is null
+            || await GetHost(3)
+                .ChangeMembershipAsync(Principal.System, new MembershipChange.Replace(1), Eventually.DefaultTimeout)
+                is null
+        );
+        Assert.Equal(4, await NextIdAsync(1));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    [Tier(TestTier.Integration)]
+    public async Task Cluster_bootstrapped_while_the_original_was_down_stops_permanently(bool isSecure)
+    {
+        _tls = isSecure ? CreateCertificates() : _tls;
+        await BootstrapThreeMembersAsync();
+        await StopAsync(2);
+        await StopAsync(3);
+        await StopAndWipeAsync(1);
+        await StartAsync(1, configuredMembers: 1);
+        Assert.Equal(1, await NextIdAsync(1));
+
+        await StartAsync(2, configuredMembers: 3);
+        await StartAsync(3, configuredMembers: 3);
+        await WaitForStateAsync(1, BootstrapState.DuplicateCluster);
+        await AssertStoppedAsync(1);
+        Assert.Equal(2, await NextIdAsync(2));
+
+        await StopAsync(2);
+        await StopAsync(3);
+        await StopAsync(1);
+        await StartAsync(1, configuredMembers: 1);
+        await AssertStoppedAsync(1);
+    }
+
+    [Fact]
+    public async Task All_members_of_a_duplicate_cluster_stop_when_one_finds_the_original()
+    {
+        await BootstrapThreeMembersAsync();
+
+        // A member ignores the handshake while it knows no leader.
+        await Eventually.TrueAsync("member 1 stops", async () =>
+        {
+            await SendHandshakeOfOlderClusterAsync(1);
+            return GetHost(1).BootstrapState == BootstrapState.DuplicateCluster;
+        });
+        foreach (var id in new[] { 1, 2, 3 })
+        {
+            await WaitForStateAsync(id, BootstrapState.DuplicateCluster);
+            await AssertStoppedAsync(id);
+        }
+    }
+
+    [Fact]
+    public async Task A_peer_without_a_certificate_cannot_stop_a_secured_cluster()
+    {
+        _tls = CreateCertificates();
+        await StartAsync(1, configuredMembers: 1);
+        Assert.Equal(1, await NextIdAsync(1));
+        await SendHandshakeOfOlderClusterAsync(1);
+        Assert.Equal(2, await NextIdAsync(1));
+    }
+
+    [Fact]
+    [Tier(TestTier.Integration)]
+    public async Task Wiped_quorum_of_a_named_cluster_does_not_bootstrap_a_duplicate()
+    {
+        await BootstrapThreeMembersAsync("orders");
+        await Eventually.TrueAsync("member 3 remembers the others", () =>
+            Enumerable
+                .Range(1, 2)
+                .All(id =>
+                    ((IPeerHost)GetHost(3)).BeginHandshake(new MemberId(id)).LastSeenIncarnation?.Incarnation > 0
+                )
+        );
+        await StopAndWipeAsync(1);
+        await StopAndWipeAsync(2);
+        await StartAsync(1, configuredMembers: 3, "orders");
+        await StartAsync(2, configuredMembers: 3, "orders");
+        await WaitForStateAsync(1, BootstrapState.DataLost);
+        await WaitForStateAsync(2, BootstrapState.DataLost);
+    }
+
+    [Fact]
+    public async Task Embedded_member_with_default_settings_does_not_bootstrap_a_duplicate()
+    {
+        await BootstrapThreeMembersAsync();
+        await StopAsync(1);
+        await using var hosts = new EmbeddedHostHarness();
+        var host = hosts.Build(configure: options =>
+        {
+            options.Members.Add(_members[0] with { Data = "empty" });
+            options.DiscoveryPeriod = LongDiscoveryPeriod;
+        });
+        await host.StartAsync(Cancellation).WaitAsync(Eventually.DefaultTimeout, Cancellation);
+
+        var cluster = await EmbeddedHostHarness.GetClient(host).DescribeClusterAsync(Cancellation);
+        Assert.Null(cluster.Id);
+        Assert.Equal(2, await NextIdAsync(2));
+    }
+
+    [Fact]
+    public async Task Member_without_a_peer_port_skips_the_discovery_period()
+    {
+        await using var hosts = new EmbeddedHostHarness();
+        var host = await hosts
+            .StartAsync(configure: options => options.DiscoveryPeriod = LongDiscoveryPeriod)
+            .WaitAsync(Eventually.DefaultTimeout, Cancellation);
+        Assert.Equal(1, await EmbeddedHostHarness.GetClient(host).GetSequence("orders").NextAsync(Cancellation));
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await Task.WhenAll(_runningServers.Values.Select(server => server.DisposeAsync().AsTask()));
+        _folder.Dispose();
+    }
+
+    private MemberHost GetHost(int id) => _runningServers[id].Host;
+
+    /// <summary>Starts a member with <c>bootstrap</c> on, whose configuration lists the first few members.</summary>
+    private async Task StartAsync(
+        int id,
+        int configuredMembers,
+        string clusterName = "",
+        TimeSpan discoveryPeriod = default
+    )
+    {
+        var options = new OrdoMemberOptions
+        {
+            MemberId = id,
+            Members = [.. _members.Take(configuredMembers)],
+            DataDirectory = _members[id - 1].Data,
+            Bootstrap = true,
+            ClusterName = clusterName,
+            DiscoveryPeriod = discoveryPeriod,
+            ElectionTimeoutMin = TimeSpan.FromMilliseconds(500),
+            ElectionTimeoutMax = TimeSpan.FromMilliseconds(1500),
+            Tls = _tls,
+        };
+        _runningServers[id] = OrdoServer.Build(options, NullLoggerFactory.Instance);
+        await _runningServers[id].StartAsync(Cancellation);
+    }
+
+    private async Task BootstrapThreeMembersAsync(string clusterName = "")
+    {
+        foreach (var member in _members)
+        {
+            await StartAsync(member.Id, configuredMembers: 3, clusterName);
+        }
+
+        foreach (var member in _members)
+        {
+            Assert.Equal(1, await NextIdAsync(member.Id, idempotencyKey: "first"));
+        }
+    }
+
+    private async Task StopAsync(int id)
+    {
+        _runningServers.Remove(id, out var server);
+        await server!.DisposeAsync();
+    }
+
+    private async Task StopAndWipeAsync(int id)
+    {
+        await StopAsync(id);
+        Directory.Delete(_members[id - 1].Data, recursive: true);
+    }
+
+    private Task WaitForStateAsync(int id, BootstrapState state) =>
+        Eventually.TrueAsync($"member {id} is in the state {state}", () => GetHost(id).BootstrapState == state);
+
+    /// <summary>Retries with one idempotency key until the member issues a number.</summary>
+    private async Task<long> NextIdAsync(int id, string? idempotencyKey = null)
+    {
+        var command = new NextIdsCommand("orders", IdempotencyKey: idempotencyKey ?? $"{Guid.NewGuid()}");
+        CommandOutcome outcome = default;
+        await Eventually.TrueAsync($"member {id} issues a number", async () =>
+        {
+            outcome = await GetHost(id).SubmitAsync(Principal.System, command, session: null, TimeSpan.FromSeconds(5));
+            return outcome.Failure is null;
+        });
+        return outcome.Result.FirstValue;
+    }
+
+    private async Task AssertStoppedAsync(int id)
+    {
+        var write = await GetHost(id)
+            .SubmitAsync(Principal.System, new NextIdsCommand("orders"), session: null, Eventually.DefaultTimeout);
+        Assert.Contains("bootstrapped beside the existing", write.Failure?.Reason, StringComparison.Ordinal);
+        Assert.NotNull((await GetHost(id).ReadAsync(_ => true, local: true, Eventually.DefaultTimeout)).Failure);
+    }
+
+    /// <summary>Sends, without TLS, the handshake of an older cluster that has a leader and lists the member.</summary>
+    private async Task SendHandshakeOfOlderClusterAsync(int id)
+    {
+        var (from, to) = (new MemberId(9), new MemberId(id));
+        var directoryIds = new[] { from, to }.ToDictionary(member => member, _ => Guid.NewGuid());
+        var handshake = new Handshake(
+            from,
+            to,
+            directoryIds[from],
+            ClusterConfiguration.CreateInitial(Guid.NewGuid(), directoryIds),
+            IsSecure: true
+        )
+        {
+            Origin = new ClusterOrigin(CreatedAtUnixMs: 1, IsBootstrapped: true),
+            HasLeader = true,
+        };
+        var frame = new ByteWriter();
+        HandshakeCodec.Write(frame, handshake);
+
+        using var client = new TcpClient();
+        await client.ConnectAsync(IPAddress.Loopback, _members[id - 1].PeerPort, Cancellation);
+        await client.GetStream().WriteAsync(frame.WrittenMemory, Cancellation);
+        await client.GetStream().ReadExactlyAsync(new byte[1], Cancellation); // The member responds after deciding.
+    }
+
+    /// <summary>Writes a CA and one certificate that all members use.</summary>
+    private TlsFiles CreateCertificates()
+    {
+        var now = DateTimeOffset.UtcNow;
+        using var caKey = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        var caRequest = new CertificateRequest("CN=ca", caKey, HashAlgorithmName.SHA256);
+        caRequest.CertificateExtensions.Add(X509BasicConstraintsExtension.CreateForCertificateAuthority());
+        using var ca = caRequest.CreateSelfSigned(now.AddDays(-2), now.AddDays(2));
+
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        var request = new CertificateRequest("CN=member", key, HashAlgorithmName.SHA256);
+        var names = new SubjectAlternativeNameBuilder();
+        names.AddIpAddress(IPAddress.Loopback);
+        request.CertificateExtensions.Add(names.Build());
+        OidCollection serverAndClient = [new Oid("1.3.6.1.5.5.7.3.1"), new Oid("1.3.6.1.5.5.7.3.2")];
+        request.CertificateExtensions.Add(new X509EnhancedKeyUsageExtension(serverAndClient, critical: false));
+        using var certificate = request.Create(ca, now.AddDays(-1), now.AddDays(1), serialNumber: [1]);
+
+        var files = new TlsFiles(_folder["member.pem"], _folder["member.key"], _folder["ca.pem"]);
+        File.WriteAllText(files.Certificate, certificate.ExportCertificatePem());
+        File.WriteAllText(files.Key, key.ExportPkcs8PrivateKeyPem());
+        File.WriteAllText(files.Ca, ca.ExportCertificatePem());
+        return files;
+    }
+}

@@ -1,0 +1,160 @@
+using System.Net;
+
+namespace Ordo.Server.Tests.Hosting;
+
+/// <summary>The two kinds of failure as callers see them, on real ports and with real members.</summary>
+public sealed class HttpFailureTests
+{
+    private static readonly TimeSpan ShortDeadline = TimeSpan.FromMilliseconds(100);
+
+    [Fact]
+    public async Task Without_a_quorum_requests_get_503_but_local_reads_and_status_work()
+    {
+        await using var cluster = new TestCluster(3)
+        {
+            ConfigureOptions = options => options with { RequestDeadline = ShortDeadline },
+        };
+        await cluster.StartAsync(1);
+        var api = cluster.CreateClient(1);
+        var unavailable = await api.PostAsync("/v1/sequences/a/next");
+        Assert.Equal(
+            (HttpStatusCode.ServiceUnavailable, "not-done", "1"),
+            (unavailable.Status, unavailable.ErrorCode, unavailable.GetHeader("Retry-After"))
+        );
+        Assert.Contains("No leader", (string?)unavailable.Json["detail"], StringComparison.Ordinal);
+        Assert.Equal(HttpStatusCode.ServiceUnavailable, (await api.GetAsync("/v1/sequences")).Status);
+        Assert.Equal("""{"sequences":[]}""", (await api.GetAsync("/v1/sequences?read=local")).Text);
+        var readiness = await api.GetAsync("/health/ready");
+        Assert.Equal((HttpStatusCode.ServiceUnavailable, "not-ready"), (readiness.Status, readiness.ErrorCode));
+        Assert.Equal(
+            "No majority of the members answered this one within 1500 ms, so it cannot serve. /v1/cluster shows which members it hears of.",
+            (string?)readiness.Json["detail"]
+        );
+        Assert.Equal(HttpStatusCode.OK, (await api.GetAsync("/health/live")).Status);
+        var status = await api.GetAsync("/v1/cluster");
+        Assert.Equal((HttpStatusCode.OK, null), (status.Status, status.Json["leader"]));
+        Assert.Equal(
+            ["unreachable", "unreachable"],
+            status.Json["members"]!.AsArray().Skip(1).Select(member => (string?)member!["role"])
+        );
+    }
+
+    [Fact]
+    public async Task Request_over_the_pending_limit_gets_503_and_the_others_complete()
+    {
+        await using var cluster = new TestCluster(2)
+        {
+            ConfigureOptions = options =>
+                options with
+                {
+                    MaxPendingRequests = 5,
+                    RequestDeadline = TimeSpan.FromMinutes(1),
+                },
+        };
+        await cluster.StartAsync(1);
+        var api = cluster.CreateClient(1);
+        var requests = Enumerable.Range(0, 6).Select(_ => api.PostAsync("/v1/sequences/a/next")).ToList();
+        var first = await Task.WhenAny(requests);
+        var unavailable = await first;
+        Assert.Equal(
+            (HttpStatusCode.ServiceUnavailable, "not-done", "1"),
+            (unavailable.Status, unavailable.ErrorCode, unavailable.GetHeader("Retry-After"))
+        );
+        Assert.StartsWith("Busy: 5 commands wait", (string?)unavailable.Json["detail"], StringComparison.Ordinal);
+
+        await cluster.StartAsync(2);
+        var responses = await Task.WhenAll(requests.Where(task => task != first));
+        Assert.Equal([1, 2, 3, 4, 5], responses.Select(response => (int)response.Json["first"]!).Order());
+    }
+
+    [Fact]
+    public async Task Unknown_outcome_returns_504_and_a_retry_with_the_same_key_resolves_it()
+    {
+        await using var cluster = new TestCluster(2)
+        {
+            // The leader stays leader once it is alone for far longer than the request takes on a busy machine. Its
+            // price is the wait for the first election.
+            ConfigureOptions = options =>
+                options with
+                {
+                    RequestDeadline = ShortDeadline,
+                    ElectionTimeoutMin = 30 * ShortDeadline,
+                    ElectionTimeoutMax = 40 * ShortDeadline,
+                },
+        };
+        await Task.WhenAll(cluster.StartAsync(1), cluster.StartAsync(2));
+        var leader = await WaitForLeaderAsync(cluster);
+        var follower = 3 - leader;
+        await cluster.StopAsync(follower);
+
+        var timedOut = await cluster.CreateClient(leader).PostAsync("/v1/sequences/a/next", ("Idempotency-Key", "k"));
+        Assert.Equal((HttpStatusCode.GatewayTimeout, "unknown"), (timedOut.Status, timedOut.ErrorCode));
+        Assert.Contains("same key", (string?)timedOut.Json["detail"], StringComparison.Ordinal);
+
+        await cluster.StartAsync(follower);
+        var retried = await RetryUntilOkAsync(() =>
+            cluster.CreateClient(follower).PostAsync("/v1/sequences/a/next", ("Idempotency-Key", "k"))
+        );
+        Assert.Equal((1, 1), ((int)retried.Json["first"]!, (int)retried.Json["last"]!));
+        var second = await RetryUntilOkAsync(() =>
+            cluster.CreateClient(leader).PostAsync("/v1/sequences/a/next", ("Idempotency-Key", "k2"))
+        );
+        Assert.Equal(2, (int)second.Json["first"]!);
+    }
+
+    [Fact]
+    public async Task Every_member_serves_reads_and_writes()
+    {
+        await using var cluster = new TestCluster(3);
+        await Task.WhenAll(cluster.StartAsync(1), cluster.StartAsync(2), cluster.StartAsync(3));
+        for (var id = 1; id <= 3; id++)
+        {
+            Assert.Equal(id, (int)(await cluster.CreateClient(id).PostAsync("/v1/sequences/a/next")).Json["first"]!);
+            Assert.Equal(id, (int)(await cluster.CreateClient(4 - id).GetAsync("/v1/sequences/a")).Json["last"]!);
+            await RetryUntilOkAsync(() => cluster.CreateClient(id).GetAsync("/health/ready"));
+        }
+    }
+
+    [Fact]
+    public async Task Concurrent_requests_with_one_key_on_all_members_get_the_same_id()
+    {
+        await using var cluster = new TestCluster(3);
+        await Task.WhenAll(cluster.StartAsync(1), cluster.StartAsync(2), cluster.StartAsync(3));
+        await WaitForLeaderAsync(cluster);
+        for (var round = 1; round <= 20; round++)
+        {
+            var key = $"round-{round}";
+            var responses = await Task.WhenAll(
+                Enumerable
+                    .Range(1, 3)
+                    .Select(id => cluster.CreateClient(id).PostAsync("/v1/sequences/a/next", ("Idempotency-Key", key)))
+            );
+            Assert.Equal([round, round, round], responses.Select(response => (int)response.Json["first"]!));
+            Assert.Equal(2, responses.Count(response => response.GetHeader("Ordo-Repeated") == "true"));
+        }
+    }
+
+    private static async Task<int> WaitForLeaderAsync(TestCluster cluster)
+    {
+        await RetryUntilOkAsync(() => cluster.CreateClient(1).GetAsync("/v1/sequences"));
+        return (int)(await cluster.CreateClient(1).GetAsync("/v1/cluster")).Json["leader"]!;
+    }
+
+    private static async Task<TestResponse> RetryUntilOkAsync(Func<Task<TestResponse>> request)
+    {
+        while (true)
+        {
+            TestContext.Current.CancellationToken.ThrowIfCancellationRequested();
+            var response = await request();
+            if (response.Status == HttpStatusCode.OK)
+            {
+                return response;
+            }
+
+            Assert.True(
+                response.Status is HttpStatusCode.ServiceUnavailable or HttpStatusCode.GatewayTimeout,
+                response.Text
+            );
+        }
+    }
+}

@@ -1,0 +1,17 @@
+namespace Ordo.Server.Tests.Hosting;
+
+/// <summary>A cluster of one real member on real ports.</summary>
+public sealed class ListeningMemberFixture : IAsyncLifetime
+{
+    private readonly TestCluster _cluster = new(1);
+
+    internal TestApiClient Api { get; private set; } = null!;
+
+    public async ValueTask InitializeAsync()
+    {
+        await _cluster.StartAsync(1);
+        Api = _cluster.CreateClient(1);
+    }
+
+    public ValueTask DisposeAsync() => _cluster.DisposeAsync();
+}

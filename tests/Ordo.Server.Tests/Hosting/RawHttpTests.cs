@@ -1,0 +1,249 @@
+using System.Net;
+using System.Net.Sockets;
+using System.Text;
+using Ordo.Server.Options;
+
+namespace Ordo.Server.Tests.Hosting;
+
+/// <summary>
+/// What no well-behaved client sends, on real ports: one answer to that connection, and nobody else notices.
+/// </summary>
+public sealed class RawHttpTests
+{
+    [Theory]
+    [InlineData("garbage\0\u0001\u0002\r\n\r\n")]
+    [InlineData("POST /v1/sequences/a%00b/next HTTP/1.1\r\nHost: localhost\r\nContent-Length: 0\r\n\r\n")]
+    [InlineData("POST /v1/sequences/a/next HTTP/1.1\r\nHost: localhost\r\nContent-Length: -1\r\n\r\n")]
+    [InlineData(
+        "POST /v1/sequences/a/next HTTP/1.1\r\nHost: localhost\r\nContent-Length: 0\r\nConnection: close\r\nIdempotency-Key: \r\n\r\n"
+    )]
+    [InlineData(
+        "POST /v1/sequences/a/next HTTP/1.1\r\nHost: localhost\r\nTransfer-Encoding: chunked\r\n\r\nnot a chunk\r\n\r\n"
+    )]
+    public async Task Malformed_request_gets_400(string request)
+    {
+        await using var cluster = await StartSingleMemberAsync();
+        Assert.StartsWith(
+            "HTTP/1.1 400 ",
+            await SendRawAsync(cluster.Members[0].ApiPort, request),
+            StringComparison.Ordinal
+        );
+        Assert.Equal(HttpStatusCode.OK, (await cluster.CreateClient(1).PostAsync("/v1/sequences/a/next")).Status);
+    }
+
+    [Theory]
+    [InlineData("HTTP/1.1 431 ", 20_000, 0)]
+    [InlineData("HTTP/1.1 414 ", 0, 9_000)]
+    public async Task Rejects_oversized_headers_and_request_lines(
+        string expectedStatusLine,
+        int headerBytes,
+        int lineBytes
+    )
+    {
+        await using var cluster = await StartSingleMemberAsync();
+        var request =
+            $"GET /{new string('a', lineBytes)} HTTP/1.1\r\nHost: localhost\r\nX-Long: {new string('b', headerBytes)}\r\n\r\n";
+        Assert.StartsWith(
+            expectedStatusLine,
+            await SendRawAsync(cluster.Members[0].ApiPort, request),
+            StringComparison.Ordinal
+        );
+    }
+
+    [Fact]
+    public async Task Accepts_an_empty_chunked_body()
+    {
+        await using var cluster = await StartSingleMemberAsync();
+        const string Request =
+            "POST /v1/sequences/a/next HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\nTransfer-Encoding: chunked\r\nContent-Type: text/plain\r\n\r\n0\r\n\r\n";
+        Assert.EndsWith(
+            """{"name":"a","first":1,"last":1}""",
+            await SendRawAsync(cluster.Members[0].ApiPort, Request),
+            StringComparison.Ordinal
+        );
+    }
+
+    [Fact]
+    public async Task Rejects_a_chunked_body_over_the_size_limit()
+    {
+        await using var cluster = await StartSingleMemberAsync();
+        var request =
+            "PUT /v1/sequences/a HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\nTransfer-Encoding: chunked\r\nContent-Type: application/json\r\n\r\n"
+            + $"10001\r\n{new string(' ', 0x10001)}\r\n0\r\n\r\n";
+        var response = await SendRawAsync(cluster.Members[0].ApiPort, request);
+        Assert.StartsWith("HTTP/1.1 413 ", response, StringComparison.Ordinal);
+        Assert.Contains("A body must be at most 65536 bytes.", response, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("/")]
+    [InlineData("/status.js")]
+    [InlineData("/health/live")]
+    [InlineData("/health/ready")]
+    [InlineData("/metrics")]
+    [InlineData("/openapi/v1.json")]
+    [InlineData("/v1/cluster")]
+    [InlineData("/v1/sequences")]
+    [InlineData("/v1/sequences/a")]
+    [InlineData("/v1/sequences/nobody")]
+    [InlineData("/v1/sequences/a/keys/k")]
+    public async Task HEAD_returns_the_same_headers_as_GET_and_no_body(string path)
+    {
+        await using var cluster = await StartSingleMemberAsync();
+        await cluster.CreateClient(1).PostAsync("/v1/sequences/a/next", ("Idempotency-Key", "k"));
+        var (headers, body) = SplitResponse(
+            await SendRawAsync(
+                cluster.Members[0].ApiPort,
+                $"HEAD {path} HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n"
+            )
+        );
+        var (getHeaders, getBody) = SplitResponse(
+            await SendRawAsync(
+                cluster.Members[0].ApiPort,
+                $"GET {path} HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n"
+            )
+        );
+        Assert.Equal(GetStableHeaders(getHeaders), GetStableHeaders(headers));
+        Assert.NotEmpty(getBody);
+        Assert.Empty(body);
+    }
+
+    [Theory]
+    [InlineData("OPTIONS / HTTP/1.0\r\n\r\n")]
+    [InlineData("OPTIONS /health/live HTTP/1.0\r\n\r\n")]
+    [InlineData("OPTIONS * HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n")]
+    public async Task A_health_check_may_use_OPTIONS(string request)
+    {
+        await using var cluster = await StartSingleMemberAsync();
+        var response = await SendRawAsync(cluster.Members[0].ApiPort, request);
+        Assert.StartsWith("HTTP/1.1 200 ", response, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task An_OPTIONS_check_of_readiness_fails_without_a_quorum()
+    {
+        await using var cluster = new TestCluster(3);
+        await cluster.StartAsync(1);
+        var response = await SendRawAsync(cluster.Members[0].ApiPort, "OPTIONS /health/ready HTTP/1.0\r\n\r\n");
+        Assert.StartsWith("HTTP/1.1 503 ", response, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(
+        "CONNECT localhost:80 HTTP/1.1\r\nHost: localhost:80\r\nConnection: close\r\n\r\n",
+        "CONNECT is not served without a path. /openapi/v1.json says what there is."
+    )]
+    public async Task Request_without_a_path_gets_a_descriptive_error(string request, string detail)
+    {
+        await using var cluster = await StartSingleMemberAsync();
+        Assert.Contains(
+            $"\"{detail}\"",
+            await SendRawAsync(cluster.Members[0].ApiPort, request),
+            StringComparison.Ordinal
+        );
+    }
+
+    [Fact]
+    public async Task Garbage_on_the_peer_port_gets_a_response_and_a_closed_connection()
+    {
+        await using var cluster = await StartSingleMemberAsync();
+        Assert.NotEmpty(
+            await SendRawAsync(cluster.Members[0].PeerPort, "GET / HTTP/1.1\r\n\r\n" + new string('x', 100))
+        );
+        Assert.Equal(HttpStatusCode.OK, (await cluster.CreateClient(1).PostAsync("/v1/sequences/a/next")).Status);
+    }
+
+    [Fact]
+    public async Task Connections_over_the_limit_are_closed_and_existing_ones_still_work()
+    {
+        await using var cluster = new TestCluster(1)
+        {
+            ConfigureOptions = options => options with { MaxConnections = 2 },
+        };
+        await cluster.StartAsync(1);
+        using var first = await ConnectAsync(cluster.Members[0]);
+        using var second = await ConnectAsync(cluster.Members[0]);
+        await AssertGetSucceedsAsync(first);
+        await AssertGetSucceedsAsync(second);
+        using var third = await ConnectAsync(cluster.Members[0]);
+        Assert.Equal(0, await third.ReceiveAsync(new byte[1], TestContext.Current.CancellationToken));
+        await AssertGetSucceedsAsync(first);
+        await AssertGetSucceedsAsync(second, "/metrics", "\nordo_connections_refused_total 1\n");
+    }
+
+    private static async Task<TestCluster> StartSingleMemberAsync()
+    {
+        var cluster = new TestCluster(1);
+        await cluster.StartAsync(1);
+        return cluster;
+    }
+
+    private static (string Head, string Body) SplitResponse(string response) =>
+        response.Split("\r\n\r\n", 2) is [var headers, var body] ? (headers, body) : (response, "");
+
+    /// <summary>
+    /// The lines of a head that two equal requests share: not the time, and not how the length of a body is told that
+    /// comes in pieces.
+    /// </summary>
+    private static IEnumerable<string> GetStableHeaders(string headers) =>
+        headers
+            .Split("\r\n")
+            .Where(line =>
+                !line.StartsWith("Date:", StringComparison.Ordinal)
+                && !line.StartsWith("Transfer-Encoding:", StringComparison.Ordinal)
+            );
+
+    private static async Task<Socket> ConnectAsync(ClusterFileMember member)
+    {
+        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
+        await socket.ConnectAsync(IPAddress.Loopback, member.ApiPort, TestContext.Current.CancellationToken);
+        return socket;
+    }
+
+    /// <summary>
+    /// Sends a request on a connection that stays open, and reads until a part of the answer is there.
+    /// </summary>
+    private static async Task AssertGetSucceedsAsync(
+        Socket socket,
+        string path = "/health/live",
+        string expectedText = "{\"status\":\"live\"}"
+    )
+    {
+        await socket.SendAsync(
+            Encoding.Latin1.GetBytes($"GET {path} HTTP/1.1\r\nHost: localhost\r\n\r\n"),
+            TestContext.Current.CancellationToken
+        );
+        var response = "";
+        var buffer = new byte[4096];
+        while (!response.Contains(expectedText, StringComparison.Ordinal))
+        {
+            var count = await socket.ReceiveAsync(buffer, TestContext.Current.CancellationToken);
+            Assert.True(count > 0, $"The answer ended without {expectedText}: {response}");
+            response += Encoding.Latin1.GetString(buffer, 0, count);
+        }
+    }
+
+    /// <summary>Sends bytes, and gives all that is answered until the other side closes.</summary>
+    private static async Task<string> SendRawAsync(int port, string request)
+    {
+        using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
+        await socket.ConnectAsync(IPAddress.Loopback, port, TestContext.Current.CancellationToken);
+        await socket.SendAsync(Encoding.Latin1.GetBytes(request), TestContext.Current.CancellationToken);
+        var response = new StringBuilder();
+        var buffer = new byte[4096];
+        try
+        {
+            while (await socket.ReceiveAsync(buffer, TestContext.Current.CancellationToken) is > 0 and var count)
+            {
+                response.Append(Encoding.Latin1.GetString(buffer, 0, count));
+            }
+        }
+        catch (SocketException failure)
+            when (failure.SocketErrorCode == SocketError.ConnectionReset && response.Length > 0)
+        {
+            // Closed with bytes of the request unread: what was answered before is here all the same.
+        }
+
+        return response.ToString();
+    }
+}

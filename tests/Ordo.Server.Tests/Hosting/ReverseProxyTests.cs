@@ -1,0 +1,63 @@
+using System.Net.Sockets;
+
+namespace Ordo.Server.Tests.Hosting;
+
+/// <summary>Requests as a reverse proxy sends them.</summary>
+public sealed class ReverseProxyTests
+{
+    // Frame types and flags from RFC 9113, section 6.
+    private const byte HeadersFrameType = 1;
+    private const byte ResetStreamFrameType = 3;
+    private const byte SettingsFrameType = 4;
+    private const byte EndStreamAndHeadersFlags = 5;
+
+    // Entries of the HPACK static table from RFC 7541, appendix A. The high bit means that the value is indexed too.
+    private const byte AuthorityHeaderIndex = 1;
+    private const byte PathHeaderIndex = 4;
+    private const byte MethodGet = 0x82;
+    private const byte SchemeHttps = 0x87;
+    private const byte Status200 = 0x88;
+
+    [Fact]
+    public async Task Cleartext_HTTP2_accepts_the_https_scheme()
+    {
+        var cancellation = TestContext.Current.CancellationToken;
+        await using var cluster = new TestCluster(1);
+        await cluster.StartAsync(1);
+        using var client = new TcpClient();
+        await client.ConnectAsync("127.0.0.1", cluster.Members[0].ApiPort, cancellation);
+        var stream = client.GetStream();
+
+        byte[] fields =
+        [
+            MethodGet,
+            SchemeHttps,
+            .. EncodeLiteralHeader(PathHeaderIndex, "/health/live"u8),
+            .. EncodeLiteralHeader(AuthorityHeaderIndex, "localhost"u8),
+        ];
+        byte[] request =
+        [
+            .. "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8,
+            .. EncodeFrame(SettingsFrameType, flags: 0, streamId: 0, []),
+            .. EncodeFrame(HeadersFrameType, EndStreamAndHeadersFlags, streamId: 1, fields),
+        ];
+        await stream.WriteAsync(request, cancellation);
+
+        var header = new byte[9];
+        byte[] payload;
+        do
+        {
+            await stream.ReadExactlyAsync(header, cancellation);
+            payload = new byte[(header[1] << 8) | header[2]];
+            await stream.ReadExactlyAsync(payload, cancellation);
+        } while (header[3] is not (HeadersFrameType or ResetStreamFrameType));
+
+        Assert.Equal((HeadersFrameType, Status200), (header[3], payload[0]));
+    }
+
+    private static byte[] EncodeLiteralHeader(byte nameIndex, ReadOnlySpan<byte> value) =>
+        [nameIndex, (byte)value.Length, .. value];
+
+    private static byte[] EncodeFrame(byte type, byte flags, byte streamId, byte[] payload) =>
+        [0, 0, (byte)payload.Length, type, flags, 0, 0, 0, streamId, .. payload];
+}

@@ -1,0 +1,274 @@
+using System.Net;
+using System.Net.Security;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using Grpc.Core;
+using Grpc.Net.Client;
+using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
+using Ordo.Protocol.V1;
+using Ordo.Server.Options;
+
+namespace Ordo.Server.Tests.Hosting;
+
+/// <summary>A member with a certificate: what its API port speaks, and what stops its start.</summary>
+public sealed class ServerTlsTests : IDisposable
+{
+    private readonly TemporaryFolder _directory = new();
+    private readonly ECDsa _key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+
+    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+
+    public void Dispose()
+    {
+        _key.Dispose();
+        _directory.Dispose();
+    }
+
+    [Fact]
+    public async Task REST_and_gRPC_share_one_TLS_port_that_rejects_cleartext()
+    {
+        using var root = CreateCa();
+        using var certificate = IssueCertificate(root);
+        var files = WriteTlsFiles(
+            certificate.ExportCertificatePem() + "\n" + root.ExportCertificatePem(),
+            _key.ExportPkcs8PrivateKeyPem()
+        );
+        await using var cluster = new TestCluster(1) { ConfigureOptions = options => options with { Tls = files } };
+        await cluster.StartAsync(1);
+        var address = new Uri($"https://127.0.0.1:{cluster.Members[0].ApiPort}");
+
+        using var client = new HttpClient(new SocketsHttpHandler { SslOptions = CreateSslOptions(root) })
+        {
+            BaseAddress = address,
+        };
+        foreach (var version in new[] { HttpVersion.Version11, HttpVersion.Version20 })
+        {
+            using var request = new HttpRequestMessage(HttpMethod.Post, "/v1/sequences/a/next")
+            {
+                Version = version,
+                VersionPolicy = HttpVersionPolicy.RequestVersionExact,
+            };
+            using var response = await client.SendAsync(request, Cancellation);
+            Assert.Equal((HttpStatusCode.OK, version), (response.StatusCode, response.Version));
+        }
+
+        using var channel = GrpcChannel.ForAddress(
+            address,
+            new GrpcChannelOptions
+            {
+                HttpHandler = new SocketsHttpHandler { SslOptions = CreateSslOptions(root) },
+                DisposeHttpClient = true,
+            }
+        );
+        Assert.Equal(
+            3,
+            (
+                await new Sequences.SequencesClient(channel).NextAsync(
+                    new NextRequest { Name = "a" },
+                    cancellationToken: Cancellation
+                )
+            ).First
+        );
+        using var cleartextChannel = GrpcChannel.ForAddress($"http://127.0.0.1:{address.Port}");
+        var failure = await Assert.ThrowsAsync<RpcException>(async () =>
+            await new Sequences.SequencesClient(cleartextChannel).NextAsync(
+                new NextRequest { Name = "a" },
+                cancellationToken: Cancellation
+            )
+        );
+        // The status code depends on whether the client sees the closed connection while it writes or while it reads.
+        // In both cases the cause is a transport error, and the call has not used a number.
+        Assert.NotNull(failure.Status.DebugException); // A status that the server sent has none.
+        var next = await new Sequences.SequencesClient(channel).NextAsync(
+            new NextRequest { Name = "a" },
+            cancellationToken: Cancellation
+        );
+        Assert.Equal(4, next.First);
+    }
+
+    [Fact]
+    public void Unusable_certificate_fails_startup_with_a_one_line_error()
+    {
+        using var certificate = CreateSelfSignedCertificate(
+            DateTimeOffset.UtcNow.AddDays(-1),
+            DateTimeOffset.UtcNow.AddDays(1)
+        );
+        using var expired = CreateSelfSignedCertificate(
+            DateTimeOffset.UtcNow.AddDays(-3),
+            DateTimeOffset.UtcNow.AddDays(-2)
+        );
+        using var notYetValid = CreateSelfSignedCertificate(
+            DateTimeOffset.UtcNow.AddDays(2),
+            DateTimeOffset.UtcNow.AddDays(3)
+        );
+        using var otherKey = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        var (pem, key) = (certificate.ExportCertificatePem(), _key.ExportPkcs8PrivateKeyPem());
+        var encrypted = _key.ExportEncryptedPkcs8PrivateKeyPem(
+            "secret",
+            new PbeParameters(PbeEncryptionAlgorithm.Aes128Cbc, HashAlgorithmName.SHA256, 1000)
+        );
+
+        AssertStartupFails(
+            new TlsFiles(_directory["none.pem"], WriteTlsFiles(pem, key).Key, ""),
+            "tls:certificate is ",
+            "there is no such file."
+        );
+        AssertStartupFails(
+            new TlsFiles(WriteTlsFiles(pem, key).Certificate, _directory["none.pem"], ""),
+            "tls:key is ",
+            "there is no such file."
+        );
+        AssertStartupFails(
+            new TlsFiles(_directory.Path, WriteTlsFiles(pem, key).Key, ""),
+            "tls:certificate is ",
+            "it cannot be read: "
+        );
+        AssertStartupFails(WriteTlsFiles("hello", key), "tls:certificate is ", "it holds no certificate in PEM.");
+        AssertStartupFails(
+            WriteTlsFiles("-----BEGIN CERTIFICATE-----\nMAAA\n-----END CERTIFICATE-----\n", key),
+            "tls:certificate is ",
+            "it holds no certificate in PEM."
+        );
+        AssertStartupFails(
+            WriteTlsFiles(pem, "hello"),
+            "tls:key is ",
+            "it holds no private key in PEM that belongs to tls:certificate"
+        );
+        AssertStartupFails(
+            WriteTlsFiles(pem, otherKey.ExportPkcs8PrivateKeyPem()),
+            "tls:key is ",
+            "it holds no private key in PEM that belongs to tls:certificate"
+        );
+        AssertStartupFails(WriteTlsFiles(pem, encrypted), "tls:key is ", "it holds no private key without a password.");
+        AssertStartupFails(
+            WriteTlsFiles(pem, key) with
+            {
+                Ca = _directory["none.pem"],
+            },
+            "tls:authority is ",
+            "there is no such file."
+        );
+        AssertStartupFails(
+            WriteTlsFiles(expired.ExportCertificatePem(), key),
+            "tls:certificate is ",
+            "it is valid from "
+        );
+        AssertStartupFails(
+            WriteTlsFiles(notYetValid.ExportCertificatePem(), key),
+            "tls:certificate is ",
+            "it is valid from "
+        );
+    }
+
+    [Fact]
+    public void Ed25519_certificate_is_rejected_with_the_supported_key_types()
+    {
+        using var root = CreateCa();
+        using var rootKey = root.GetECDsaPrivateKey()!;
+        var ed25519 = new PublicKey(new Oid("1.3.101.112"), parameters: null, new AsnEncodedData(new byte[32]));
+        var request = new CertificateRequest(new X500DistinguishedName("CN=member"), ed25519, HashAlgorithmName.SHA256);
+        using var certificate = request.Create(
+            root.SubjectName,
+            X509SignatureGenerator.CreateForECDsa(rootKey),
+            DateTimeOffset.UtcNow.AddDays(-1),
+            DateTimeOffset.UtcNow.AddDays(1),
+            serialNumber: [1]
+        );
+
+        var files = WriteTlsFiles(certificate.ExportCertificatePem(), _key.ExportPkcs8PrivateKeyPem());
+        AssertStartupFails(files, "tls:certificate is ", "Use a certificate with an RSA or ECDSA key.");
+    }
+
+    [Fact]
+    public void Failed_certificate_reload_is_retried_without_another_file_change()
+    {
+        var now = DateTimeOffset.UtcNow;
+        using var old = CreateSelfSignedCertificate(now.AddDays(-1), now.AddDays(1));
+        using var renewed = CreateSelfSignedCertificate(now.AddDays(-1), now.AddDays(10));
+        var files = WriteTlsFiles(old.ExportCertificatePem(), _key.ExportPkcs8PrivateKeyPem());
+        var time = new FakeTimeProvider(now);
+        var loaded = ServerCertificate.Load(files, NullLoggerFactory.Instance, time)!;
+
+        ReplaceCertificate("not readable yet");
+        Assert.True(loaded.Current.ExpiresAt < now.AddDays(2));
+        ReplaceCertificate(renewed.ExportCertificatePem());
+        Assert.True(loaded.Current.ExpiresAt < now.AddDays(2));
+        time.Advance(ServerCertificate.RetryInterval);
+        Assert.True(loaded.Current.ExpiresAt > now.AddDays(2));
+
+        void ReplaceCertificate(string content)
+        {
+            File.WriteAllText(files.Certificate, content);
+            File.SetLastWriteTimeUtc(files.Certificate, now.AddHours(1).UtcDateTime);
+        }
+    }
+
+    private static void AssertStartupFails(TlsFiles files, string expectedPrefix, string expectedText)
+    {
+        using var directory = new TemporaryFolder();
+        var options = new OrdoMemberOptions
+        {
+            MemberId = 1,
+            Members = [.. TestCluster.CreateMembers(directory, 1)],
+            DataDirectory = directory.Path,
+            Tls = files,
+        };
+        var failure = Assert.Throws<ServerStartException>(() => OrdoServer.Build(options, NullLoggerFactory.Instance));
+        Assert.StartsWith(expectedPrefix, failure.Message, StringComparison.Ordinal);
+        Assert.Contains(expectedText, failure.Message, StringComparison.Ordinal);
+        Assert.DoesNotContain('\n', failure.Message);
+        Assert.Empty(Directory.GetFileSystemEntries(directory.Path));
+    }
+
+    private TlsFiles WriteTlsFiles(string certificate, string key)
+    {
+        var files = new TlsFiles(_directory[$"{Guid.NewGuid()}.pem"], _directory[$"{Guid.NewGuid()}.pem"], "");
+        File.WriteAllText(files.Certificate, certificate);
+        File.WriteAllText(files.Key, key);
+        return files;
+    }
+
+    private X509Certificate2 CreateSelfSignedCertificate(DateTimeOffset notBefore, DateTimeOffset notAfter) =>
+        new CertificateRequest("CN=localhost", _key, HashAlgorithmName.SHA256).CreateSelfSigned(notBefore, notAfter);
+
+    private X509Certificate2 IssueCertificate(X509Certificate2 issuer)
+    {
+        var request = new CertificateRequest("CN=localhost", _key, HashAlgorithmName.SHA256);
+        var names = new SubjectAlternativeNameBuilder();
+        names.AddIpAddress(IPAddress.Loopback);
+        request.CertificateExtensions.Add(names.Build());
+        return request.Create(
+            issuer,
+            DateTimeOffset.UtcNow.AddHours(-1),
+            DateTimeOffset.UtcNow.AddHours(1),
+            [1, 2, 3, 4]
+        );
+    }
+
+    private static X509Certificate2 CreateCa()
+    {
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        var request = new CertificateRequest("CN=Test authority", key, HashAlgorithmName.SHA256);
+        request.CertificateExtensions.Add(
+            new X509BasicConstraintsExtension(
+                certificateAuthority: true,
+                hasPathLengthConstraint: false,
+                pathLengthConstraint: 0,
+                critical: true
+            )
+        );
+        return request.CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(1));
+    }
+
+    private static SslClientAuthenticationOptions CreateSslOptions(X509Certificate2 root) =>
+        new()
+        {
+            CertificateChainPolicy = new X509ChainPolicy
+            {
+                TrustMode = X509ChainTrustMode.CustomRootTrust,
+                CustomTrustStore = { root },
+                RevocationMode = X509RevocationMode.NoCheck,
+            },
+        };
+}

@@ -1,0 +1,66 @@
+using System.Net;
+using Microsoft.AspNetCore.Hosting.Server;
+using Microsoft.AspNetCore.TestHost;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
+using Ordo.Server.Options;
+
+namespace Ordo.Server.Tests.Hosting;
+
+/// <summary>
+/// A cluster of one real member with its data in a temporary directory; requests reach it without a socket.
+/// </summary>
+public sealed class SingleMemberFixture : IAsyncLifetime
+{
+    /// <summary>
+    /// One that is alone leads at once, without a time-out: they only bound how long it may take for a barrier on a
+    /// busy machine and still be ready.
+    /// </summary>
+    internal static readonly TimeSpan ElectionTimeoutMin = TimeSpan.FromSeconds(5);
+
+    /// <inheritdoc cref="ElectionTimeoutMin"/>
+    internal static readonly TimeSpan ElectionTimeoutMax = TimeSpan.FromSeconds(10);
+
+    private readonly TemporaryFolder _directory = new();
+    private OrdoServer? _server;
+
+    internal ILoggerFactory LoggerFactory { get; init; } = NullLoggerFactory.Instance;
+
+    internal TestApiClient Api { get; private set; } = null!;
+
+    internal IServiceProvider Services => _server!.Services;
+
+    internal OrdoServer Server => _server!;
+
+    public async ValueTask InitializeAsync()
+    {
+        _server = OrdoServer.Build(
+            new OrdoMemberOptions
+            {
+                MemberId = 1,
+                Members = [new ClusterFileMember(1, "127.0.0.1", 7410, 7412, "member-1")],
+                DataDirectory = _directory.Path,
+                Bootstrap = true,
+                DiscoveryPeriod = TimeSpan.Zero,
+                ElectionTimeoutMin = ElectionTimeoutMin,
+                ElectionTimeoutMax = ElectionTimeoutMax,
+                HeartbeatInterval = TimeSpan.FromMilliseconds(10),
+            },
+            LoggerFactory,
+            web => web.UseTestServer()
+        );
+        await _server.StartAsync();
+        await _server.Started;
+        Api = new TestApiClient(((TestServer)_server.Services.GetRequiredService<IServer>()).CreateClient());
+        await Eventually.TrueAsync("the member has elected itself and is ready", async () =>
+            (await Api.GetAsync("/health/ready")).Status == HttpStatusCode.OK
+        );
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _server!.DisposeAsync();
+        _directory.Dispose();
+    }
+}

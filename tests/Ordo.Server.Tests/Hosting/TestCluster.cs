@@ -1,0 +1,95 @@
+using Microsoft.Extensions.Logging.Abstractions;
+using Ordo.Server.Options;
+using Ordo.Server.Runtime;
+
+namespace Ordo.Server.Tests.Hosting;
+
+/// <summary>Members of one formed cluster on free ports, of which a test starts those it wants.</summary>
+internal sealed class TestCluster : IAsyncDisposable
+{
+    private readonly TemporaryFolder _directory = new();
+    private readonly Dictionary<int, OrdoServer> _runningServers = [];
+    private readonly List<HttpClient> _clients = [];
+
+    public TestCluster(int memberCount)
+    {
+        Members = CreateMembers(_directory, memberCount);
+        MemberDirectory.BootstrapCluster(Members.ToDictionary(member => member.Id, member => member.Data));
+    }
+
+    public IReadOnlyList<ClusterFileMember> Members { get; }
+
+    /// <summary>Members from 1 on, on free ports, with their data in a folder.</summary>
+    public static IReadOnlyList<ClusterFileMember> CreateMembers(TemporaryFolder folder, int count) =>
+        [
+            .. Enumerable
+                .Range(1, count)
+                .Select(id => new ClusterFileMember(
+                    id,
+                    "127.0.0.1",
+                    FreePorts.AllocateTcp(),
+                    FreePorts.AllocateTcp(),
+                    folder[$"member-{id}"]
+                )),
+        ];
+
+    /// <summary>What every member runs with; a test changes it before it starts members.</summary>
+    public Func<OrdoMemberOptions, OrdoMemberOptions> ConfigureOptions { get; set; } = options => options;
+
+    private bool IsSingleMember => Members.Count == 1;
+
+    /// <summary>The options of a member.</summary>
+    public OrdoMemberOptions GetOptions(int id) =>
+        ConfigureOptions(
+            new OrdoMemberOptions
+            {
+                MemberId = id,
+                Members = [.. Members],
+                DataDirectory = Members[id - 1].Data,
+                // With shorter timeouts, a busy machine causes elections, and a slow flush counts as a failed disk.
+                ElectionTimeoutMin = IsSingleMember
+                    ? SingleMemberFixture.ElectionTimeoutMin
+                    : TimeSpan.FromMilliseconds(1000),
+                ElectionTimeoutMax = IsSingleMember
+                    ? SingleMemberFixture.ElectionTimeoutMax
+                    : TimeSpan.FromMilliseconds(1500),
+                HeartbeatInterval = TimeSpan.FromMilliseconds(10),
+                RequestDeadline = TimeSpan.FromMinutes(1),
+            }
+        );
+
+    public OrdoServer Build(int id) => OrdoServer.Build(GetOptions(id), NullLoggerFactory.Instance);
+
+    public async Task<OrdoServer> StartAsync(int id)
+    {
+        var server = Build(id);
+        _runningServers.Add(id, server);
+        await server.StartAsync();
+        await server.Started;
+        return server;
+    }
+
+    public async Task StopAsync(int id)
+    {
+        _runningServers.Remove(id, out var server);
+        await server!.DisposeAsync();
+    }
+
+    /// <summary>Requests to one member over its port.</summary>
+    public TestApiClient CreateClient(int id)
+    {
+        var client = new HttpClient
+        {
+            BaseAddress = new Uri($"http://{Members[id - 1].Address}:{Members[id - 1].ApiPort}"),
+        };
+        _clients.Add(client);
+        return new TestApiClient(client);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await Task.WhenAll(_runningServers.Values.Select(server => server.DisposeAsync().AsTask()));
+        _clients.ForEach(client => client.Dispose());
+        _directory.Dispose();
+    }
+}

@@ -1,0 +1,84 @@
+using System.Net;
+using System.Security.Cryptography;
+using Ordo.Server.Tests.Hosting;
+
+namespace Ordo.Server.Tests.Http;
+
+public sealed class CheckpointEndpointsTests
+{
+    private const int CheckpointSize = 1_500_000; // Three parts, the last one not full.
+
+    [Theory]
+    [InlineData("1.1")]
+    [InlineData("2.0")]
+    public async Task Checkpoint_round_trips_and_replaces_trimmed_messages(string version)
+    {
+        await using var cluster = new TestCluster(1);
+        await cluster.StartAsync(1);
+        using var client = new HttpClient
+        {
+            DefaultRequestVersion = new Version(version),
+            DefaultVersionPolicy = HttpVersionPolicy.RequestVersionExact,
+            BaseAddress = cluster.CreateClient(1).Address,
+        };
+        var api = new TestApiClient(client);
+        await api.PutAsync("/v1/topics/state", """{"maxMessages":2}""");
+        await api.SendAsync("POST", "/v1/topics/state/messages?lines=true", "1\n2\n3");
+        Assert.Equal("no-checkpoint", (await api.GetAsync("/v1/topics/state/checkpoint")).ErrorCode);
+
+        var saved = RandomNumberGenerator.GetBytes(CheckpointSize);
+        Assert.Equal(HttpStatusCode.NoContent, await SaveCheckpointAsync(client, "state", 2, saved));
+        using var loaded = await client.GetAsync("/v1/topics/state/checkpoint", TestContext.Current.CancellationToken);
+        Assert.Equal("2", Assert.Single(loaded.Headers.GetValues("Ordo-Offset")));
+        Assert.Equal(saved, await loaded.Content.ReadAsByteArrayAsync(TestContext.Current.CancellationToken));
+        Assert.Equal(HttpStatusCode.Conflict, await SaveCheckpointAsync(client, "state", 1, []));
+        Assert.Equal(HttpStatusCode.NotFound, await SaveCheckpointAsync(client, "state", 4, []));
+        Assert.Equal(HttpStatusCode.NoContent, await SaveCheckpointAsync(client, "state", 3, []));
+
+        var outOfRange = await api.GetAsync("/v1/topics/state/messages?from=1");
+        Assert.Equal(
+            "The topic 'state' no longer has these messages. Load the checkpoint of offset 3, and go on from offset 4.",
+            (string?)outOfRange.Json["detail"]
+        );
+    }
+
+    [Fact]
+    public async Task Rejects_a_checkpoint_that_is_too_large_or_for_an_unknown_topic()
+    {
+        await using var cluster = new TestCluster(1);
+        await cluster.StartAsync(1);
+        using var handler = new SocketsHttpHandler { Expect100ContinueTimeout = Eventually.DefaultTimeout };
+        using var client = new HttpClient(handler) { BaseAddress = cluster.CreateClient(1).Address };
+        Assert.Equal(HttpStatusCode.NotFound, await SaveCheckpointAsync(client, "unknown", 1, [1]));
+        Assert.Equal(
+            "unknown-topic",
+            (await cluster.CreateClient(1).GetAsync("/v1/topics/unknown/checkpoint")).ErrorCode
+        );
+        await cluster.CreateClient(1).PutAsync("/v1/topics/full", "{}");
+
+        // Kestrel drains a rejected body for only 5 seconds, so the client waits for the response before sending it.
+        client.DefaultRequestHeaders.ExpectContinue = true;
+        Assert.Equal(
+            HttpStatusCode.RequestEntityTooLarge,
+            await SaveCheckpointAsync(client, "full", 1, new byte[(64 * 1024 * 1024) + 1])
+        );
+    }
+
+    private static async Task<HttpStatusCode> SaveCheckpointAsync(
+        HttpClient client,
+        string topic,
+        long offset,
+        byte[] bytes
+    )
+    {
+        using var content = new ByteArrayContent(bytes);
+        using var request = new HttpRequestMessage(HttpMethod.Put, $"/v1/topics/{topic}/checkpoint?offset={offset}")
+        {
+            Content = content,
+            Version = client.DefaultRequestVersion,
+            VersionPolicy = client.DefaultVersionPolicy,
+        };
+        using var response = await client.SendAsync(request, TestContext.Current.CancellationToken);
+        return response.StatusCode;
+    }
+}

@@ -1,0 +1,81 @@
+using System.Net;
+using Ordo.Server.Tests.Hosting;
+
+namespace Ordo.Server.Tests.Http;
+
+public sealed class GeneralEndpointTests(SingleMemberFixture member) : IClassFixture<SingleMemberFixture>
+{
+    private readonly TestApiClient _api = member.Api;
+
+    [Fact]
+    public async Task Cluster_endpoint_returns_the_leader_term_and_members()
+    {
+        await _api.PostAsync("/v1/sequences/shown/next");
+        var cluster = (await _api.GetAsync("/v1/cluster")).Json;
+        Assert.Equal(1, (int)cluster["leader"]!);
+        Assert.True((long)cluster["term"]! > 0);
+        var clusterMember = Assert.Single(cluster["members"]!.AsArray())!;
+        Assert.Equal(Primitives.ProductVersion.InformationalVersion, (string?)clusterMember["version"]);
+        clusterMember.AsObject().Remove("version");
+        Assert.Equal(
+            """{"id":1,"role":"leader","voter":true,"address":"127.0.0.1:7410"}""",
+            SerializeWithoutProperty(clusterMember, "applied")
+        );
+        Assert.True((long)clusterMember["applied"]! > 0);
+    }
+
+    [Theory]
+    [InlineData("/health/live", """{"status":"live"}""")]
+    [InlineData("/health/ready", """{"status":"ready"}""")]
+    public async Task Health_endpoints_report_live_and_ready(string path, string expectedBody)
+    {
+        await _api.PostAsync("/v1/sequences/healthy/next");
+        var response = await _api.GetAsync(path);
+        Assert.Equal((HttpStatusCode.OK, expectedBody), (response.Status, response.Text));
+    }
+
+    [Theory]
+    [InlineData("GET", "/nope")]
+    [InlineData("POST", "/v1/sequences//next")]
+    [InlineData("GET", "/v1/sequences/a/b/c")]
+    [InlineData("GET", "/v2/cluster")]
+    public async Task Unknown_path_returns_404_with_problem_details(string method, string path)
+    {
+        var response = await _api.SendAsync(method, path);
+        Assert.Equal(
+            (HttpStatusCode.NotFound, "application/problem+json", "unknown-path"),
+            (response.Status, response.MediaType, response.ErrorCode)
+        );
+    }
+
+    [Theory]
+    [InlineData("GET", "/v1/sequences/a/next", "POST")]
+    [InlineData("HEAD", "/v1/sequences/a/next", "POST")]
+    [InlineData("POST", "/v1/cluster", "GET, HEAD")]
+    [InlineData("POST", "/v1/sequences/a", "DELETE, GET, HEAD, PATCH, PUT")]
+    public async Task Unsupported_method_returns_405_with_the_allowed_methods(
+        string method,
+        string path,
+        string allowed
+    )
+    {
+        var response = await _api.SendAsync(method, path);
+        Assert.Equal(
+            (HttpStatusCode.MethodNotAllowed, "application/problem+json", "method"),
+            (response.Status, response.MediaType, response.ErrorCode)
+        );
+        Assert.Equal(allowed, string.Join(", ", response.Response.Content.Headers.Allow.Order(StringComparer.Ordinal)));
+        Assert.StartsWith(
+            $"{path} does not take {method}, but ",
+            (string?)response.Json["detail"],
+            StringComparison.Ordinal
+        );
+    }
+
+    private static string SerializeWithoutProperty(System.Text.Json.Nodes.JsonNode node, string propertyName)
+    {
+        var copy = node.DeepClone().AsObject();
+        copy.Remove(propertyName);
+        return copy.ToJsonString();
+    }
+}

@@ -1,0 +1,50 @@
+using System.Net;
+using Ordo.Server.Tests.Hosting;
+
+namespace Ordo.Server.Tests.Http;
+
+/// <summary>On a real port: a test server has no raw request target, from which the key is read.</summary>
+public sealed class IdempotencyKeyEndpointTests(ListeningMemberFixture member) : IClassFixture<ListeningMemberFixture>
+{
+    private readonly TestApiClient _api = member.Api;
+
+    [Theory]
+    [InlineData("order-17", "order-17")]
+    [InlineData("a/b", "a/b")]
+    [InlineData("a/b", "a%2Fb")]
+    [InlineData("a%2Fb", "a%252Fb")]
+    [InlineData("q?x=1#y", "q%3Fx=1%23y")]
+    [InlineData("!~", "%21%7E")]
+    public async Task Looks_up_the_stored_result_by_percent_encoded_key(string key, string encodedKey)
+    {
+        var issued = await _api.PostAsync("/v1/sequences/keys/next?count=2", ("Idempotency-Key", key));
+        var found = await _api.GetAsync($"/v1/sequences/keys/keys/{encodedKey}");
+        Assert.Equal((HttpStatusCode.OK, key), (found.Status, (string?)found.Json["key"]));
+        foreach (var field in new[] { "name", "first", "last", "keyExpires" })
+        {
+            Assert.Equal(issued.Json[field]!.ToJsonString(), found.Json[field]!.ToJsonString());
+        }
+    }
+
+    [Fact]
+    public async Task Returns_404_for_an_unknown_key_or_sequence()
+    {
+        await _api.PostAsync("/v1/sequences/keys/next");
+        var response = await _api.GetAsync("/v1/sequences/keys/keys/nobody?read=local");
+        Assert.Equal((HttpStatusCode.NotFound, "unknown-key"), (response.Status, response.ErrorCode));
+        var missingSequence = await _api.GetAsync("/v1/sequences/nos/keys/k");
+        Assert.Equal(
+            (HttpStatusCode.NotFound, "unknown-sequence", "There is no sequence 'nos'."),
+            (missingSequence.Status, missingSequence.ErrorCode, (string?)missingSequence.Json["detail"])
+        );
+    }
+
+    [Theory]
+    [InlineData("a%20b")]
+    [InlineData("%C3%A4")]
+    [InlineData("")]
+    public async Task Rejects_an_invalid_key(string encodedKey)
+    {
+        Assert.Equal(HttpStatusCode.BadRequest, (await _api.GetAsync($"/v1/sequences/keys/keys/{encodedKey}")).Status);
+    }
+}

@@ -1,0 +1,110 @@
+using System.Net;
+using Grpc.Core;
+using Grpc.Net.Client;
+using Ordo.Protocol.V1;
+
+namespace Ordo.Server.Tests.Http;
+
+/// <summary>An operator has another member lead.</summary>
+public sealed class LeadershipTransferTests
+{
+    private const string TransferPath = "/v1/cluster/transfer-leader";
+
+    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task Only_the_leader_transfers_leadership_to_the_requested_member()
+    {
+        await using var cluster = new Hosting.TestCluster(3);
+        await Task.WhenAll(Enumerable.Range(1, 3).Select(cluster.StartAsync));
+        await cluster.CreateClient(1).PostAsync("/v1/sequences/a/next");
+        var leader = (int)(await cluster.CreateClient(1).GetAsync("/v1/cluster")).Json["leader"]!;
+        var (other, third) = ((leader % 3) + 1, ((leader + 1) % 3) + 1);
+
+        var rejected = await cluster.CreateClient(other).SendAsync("POST", TransferPath, "{}");
+        Assert.Equal((HttpStatusCode.ServiceUnavailable, "not-leader"), (rejected.Status, rejected.ErrorCode));
+        var transferred = await cluster.CreateClient(leader).SendAsync("POST", TransferPath, $$"""{"to":{{other}}}""");
+        Assert.Equal((HttpStatusCode.OK, $$"""{"leader":{{other}}}"""), (transferred.Status, transferred.Text));
+        Assert.Equal(HttpStatusCode.OK, (await cluster.CreateClient(leader).PostAsync("/v1/sequences/a/next")).Status);
+
+        using var channel = GrpcChannel.ForAddress(cluster.CreateClient(other).Address);
+        var client = new Protocol.V1.Cluster.ClusterClient(channel);
+        Assert.Equal(
+            (uint)third,
+            (
+                await client.TransferLeaderAsync(
+                    new TransferLeaderRequest { To = (uint)third },
+                    cancellationToken: Cancellation
+                )
+            ).Leader
+        );
+        Assert.Equal(
+            StatusCode.Unavailable,
+            (
+                await Assert.ThrowsAsync<RpcException>(() =>
+                    client
+                        .TransferLeaderAsync(new TransferLeaderRequest(), cancellationToken: Cancellation)
+                        .ResponseAsync
+                )
+            ).StatusCode
+        );
+    }
+
+    [Fact]
+    public async Task Leadership_can_be_transferred_to_a_replaced_member_and_away_from_it()
+    {
+        await using var cluster = new Hosting.TestCluster(3);
+        await Task.WhenAll(Enumerable.Range(1, 3).Select(cluster.StartAsync));
+        Hosting.TestApiClient[] members = [cluster.CreateClient(1), cluster.CreateClient(2), cluster.CreateClient(3)];
+        await cluster.StopAsync(3);
+        Directory.Delete(cluster.Members[2].Data, recursive: true);
+        await PostUntilAcceptedAsync(members[..2], "/v1/cluster/members", """{"replace":3}""");
+        await cluster.StartAsync(3);
+
+        await PostUntilAcceptedAsync(members, TransferPath, """{"to":3}""");
+        await PostUntilAcceptedAsync(members, TransferPath, """{"to":1}""");
+    }
+
+    [Theory]
+    [InlineData("0.0.0.0", 1)]
+    [InlineData("[::]", 1)]
+    [InlineData("a", 300)]
+    public async Task Adding_a_member_at_an_impossible_address_is_rejected(string hostPart, int repetitions)
+    {
+        await using var cluster = new Hosting.TestCluster(1);
+        await cluster.StartAsync(1);
+        var host = string.Concat(Enumerable.Repeat(hostPart, repetitions));
+        var response = await cluster
+            .CreateClient(1)
+            .SendAsync("POST", "/v1/cluster/members", $$"""{"add":"{{host}}:7412"}""");
+        Assert.Equal(HttpStatusCode.Conflict, response.Status);
+    }
+
+    [Theory]
+    [InlineData("{}", HttpStatusCode.Conflict, "No other member has taken over")]
+    [InlineData("""{"to":1}""", HttpStatusCode.OK, """{"leader":1}""")]
+    [InlineData("""{"to":2}""", HttpStatusCode.BadRequest, "There is no member 2; the cluster has 1.")]
+    [InlineData("""{"to":"one"}""", HttpStatusCode.BadRequest, "The body is")]
+    public async Task Single_member_cluster_accepts_only_a_transfer_to_itself(
+        string body,
+        HttpStatusCode status,
+        string expectedText
+    )
+    {
+        await using var cluster = new Hosting.TestCluster(1);
+        await cluster.StartAsync(1);
+        await cluster.CreateClient(1).PostAsync("/v1/sequences/a/next");
+        var response = await cluster.CreateClient(1).SendAsync("POST", TransferPath, body);
+        Assert.Equal(status, response.Status);
+        Assert.Contains(expectedText, response.Text, StringComparison.Ordinal);
+    }
+
+    /// <summary>Sends a request to the members in turn until the leader accepts it.</summary>
+    private static Task PostUntilAcceptedAsync(Hosting.TestApiClient[] members, string path, string body)
+    {
+        var attempt = 0;
+        return Eventually.TrueAsync($"{path} accepts {body}", async () =>
+            (await members[attempt++ % members.Length].SendAsync("POST", path, body)).Status == HttpStatusCode.OK
+        );
+    }
+}

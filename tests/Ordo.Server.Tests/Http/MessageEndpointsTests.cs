@@ -1,0 +1,304 @@
+using System.Globalization;
+using System.Net;
+using Ordo.Server.Tests.Hosting;
+using Ordo.Server.Tests.Multiplexing;
+
+namespace Ordo.Server.Tests.Http;
+
+public sealed class MessageEndpointsTests(SingleMemberFixture member) : IClassFixture<SingleMemberFixture>
+{
+    private readonly TestApiClient _api = member.Api;
+
+    [Fact]
+    public async Task Published_messages_get_consecutive_offsets_and_read_back_unchanged()
+    {
+        Assert.Equal(
+            """{"name":"letters","offset":1}""",
+            (await PublishAsync("letters", "a \"quoted\"\nword", "text/plain")).Text
+        );
+        Assert.Equal("""{"name":"letters","offset":2}""", (await PublishAsync("letters", """{"a":1}""")).Text);
+        Assert.Equal("""{"name":"letters","offset":3}""", (await PublishAsync("letters", "", "")).Text);
+        var page = (await _api.GetAsync("/v1/topics/letters/messages")).Json;
+        Assert.Equal(["a \"quoted\"\nword", """{"a":1}""", ""], GetMessageTexts(page));
+        Assert.Equal(
+            ["text/plain", "application/json", ""],
+            page["messages"]!.AsArray().Select(message => (string)message!["type"]!)
+        );
+        Assert.Equal((3, 4), ((int)page["messages"]![2]!["offset"]!, (int)page["next"]!));
+        var time = DateTime.Parse(
+            (string)page["messages"]![0]!["time"]!,
+            CultureInfo.InvariantCulture,
+            DateTimeStyles.AdjustToUniversal
+        );
+        Assert.InRange(time, DateTime.UtcNow.AddMinutes(-5), DateTime.UtcNow.AddMinutes(5));
+    }
+
+    [Theory]
+    [InlineData("text/plain", "é", "data", "é")]
+    [InlineData("application/problem+json; charset=utf-8", "é", "data", "é")]
+    [InlineData("application/x-www-form-urlencoded", "a=1", "data", "a=1")]
+    [InlineData("image/png", "é", "base64", "w6k=")]
+    public async Task Data_is_text_or_base64_depending_on_the_content_type(
+        string contentType,
+        string text,
+        string property,
+        string value
+    )
+    {
+        var offset = (int)(await PublishAsync("typed", text, contentType)).Json["offset"]!;
+        var message = (await _api.GetAsync($"/v1/topics/typed/messages?from={offset}")).Json["messages"]![0]!;
+        Assert.Equal((contentType, value), ((string?)message["type"], (string?)message[property]));
+    }
+
+    [Fact]
+    public async Task Retry_with_the_same_idempotency_key_publishes_once()
+    {
+        var first = await PublishAsync("keyed", "x", "", ("Idempotency-Key", "k"));
+        Assert.Equal((1, null), ((int)first.Json["offset"]!, first.GetHeader("Ordo-Repeated")));
+        var retry = await PublishAsync("keyed", "x", "", ("Idempotency-Key", "k"));
+        Assert.Equal((first.Text, "true"), (retry.Text, retry.GetHeader("Ordo-Repeated")));
+        Assert.NotNull(first.Json["keyExpires"]);
+        Assert.Equal(
+            (HttpStatusCode.UnprocessableEntity, "key-reused"),
+            (
+                (await PublishAsync("keyed", "y", "", ("Idempotency-Key", "k"))) is var conflicting
+                    ? (conflicting.Status, conflicting.ErrorCode)
+                    : default
+            )
+        );
+    }
+
+    [Fact]
+    public async Task Retry_in_a_session_publishes_once()
+    {
+        var session = (string)(await _api.PostAsync("/v1/sessions")).Json["session"]!.ToJsonString();
+        (string, string)[] headers = [("Ordo-Session", session), ("Ordo-Request", "1"), ("Ordo-Lowest-Awaited", "1")];
+        Assert.Equal(1, (int)(await PublishAsync("numbered", "x", "", headers)).Json["offset"]!);
+        Assert.Equal(1, (int)(await PublishAsync("numbered", "x", "", headers)).Json["offset"]!);
+        Assert.Equal(2, (int)(await PublishAsync("numbered", "x")).Json["offset"]!);
+    }
+
+    [Fact]
+    public async Task Lines_option_publishes_each_line_as_a_message()
+    {
+        var response = await _api.SendAsync(
+            "POST",
+            "/v1/topics/lines/messages?lines=true",
+            "one\r\n\nthree\nfour",
+            "text/plain"
+        );
+        Assert.Equal("""{"name":"lines","offset":1}""", response.Text);
+        Assert.Equal(
+            ["one", "", "three", "four"],
+            GetMessageTexts((await _api.GetAsync("/v1/topics/lines/messages")).Json)
+        );
+        Assert.Equal(
+            HttpStatusCode.BadRequest,
+            (await _api.SendAsync("POST", "/v1/topics/lines/messages?lines=true", new string('\n', 1001))).Status
+        );
+        Assert.Equal(
+            HttpStatusCode.BadRequest,
+            (await _api.SendAsync("POST", "/v1/topics/lines/messages?lines=true", "")).Status
+        );
+    }
+
+    [Theory]
+    [InlineData("create=no", "create is 'no'; allowed: true or false.")]
+    [InlineData("lines=1", "lines is '1'; allowed: true or false.")]
+    public async Task Publish_rejects_invalid_boolean_parameters(string query, string detail) =>
+        Assert.Equal(
+            detail,
+            (string?)(await _api.SendAsync("POST", $"/v1/topics/any/messages?{query}", "x")).Json["detail"]
+        );
+
+    [Fact]
+    public async Task Publish_with_create_false_does_not_create_the_topic()
+    {
+        var rejected = await _api.SendAsync("POST", "/v1/topics/mistyped/messages?create=false", "x");
+        Assert.Equal((HttpStatusCode.NotFound, "unknown-topic"), (rejected.Status, rejected.ErrorCode));
+        var read = await _api.GetAsync("/v1/topics/mistyped/messages?wait=5m");
+        Assert.Equal((HttpStatusCode.NotFound, "unknown-topic"), (read.Status, read.ErrorCode));
+    }
+
+    [Theory]
+    [InlineData("1.1")]
+    [InlineData("2.0")]
+    public async Task Messages_have_their_own_body_size_limit(string version)
+    {
+        await using var cluster = new TestCluster(1)
+        {
+            ConfigureOptions = options => options with { MaxBodyBytes = 1024 },
+        };
+        await cluster.StartAsync(1);
+        using var client = new HttpClient
+        {
+            DefaultRequestVersion = new Version(version),
+            DefaultVersionPolicy = HttpVersionPolicy.RequestVersionExact,
+            BaseAddress = cluster.CreateClient(1).Address,
+        };
+        var api = new TestApiClient(client);
+        Assert.Equal(
+            HttpStatusCode.OK,
+            (await api.SendAsync("POST", "/v1/topics/long/messages", new string('x', 1_000_000))).Status
+        );
+        var rejected = await api.SendAsync("POST", "/v1/topics/long/messages", new string('x', 1_000_001));
+        Assert.Equal(
+            (HttpStatusCode.RequestEntityTooLarge, "A body must be at most 1000000 bytes."),
+            (rejected.Status, (string?)rejected.Json["detail"])
+        );
+        Assert.Equal(
+            HttpStatusCode.RequestEntityTooLarge,
+            (await api.SendAsync("PUT", "/v1/topics/long", new string(' ', 1025))).Status
+        );
+    }
+
+    [Fact]
+    public async Task Read_starts_at_the_given_offset_and_stops_at_the_limit_or_end()
+    {
+        await PublishLinesAsync("paged", 5);
+        Assert.Equal(
+            ["2", "3"],
+            GetMessageTexts((await _api.GetAsync("/v1/topics/paged/messages?from=2&limit=2")).Json)
+        );
+        var topicId = (await _api.GetAsync("/v1/topics/paged")).Json["id"];
+        Assert.Equal(
+            $$"""{"messages":[],"next":6,"cursor":"{{topicId}}-5"}""",
+            (await _api.GetAsync("/v1/topics/paged/messages?from=6&wait=1ms")).Text
+        );
+        Assert.Equal("local", (await _api.GetAsync("/v1/topics/paged/messages?read=local")).GetHeader("Ordo-Read"));
+    }
+
+    [Fact]
+    public async Task Long_poll_returns_when_a_message_is_published()
+    {
+        await PublishLinesAsync("awaited", 1);
+        var readTask = _api.GetAsync("/v1/topics/awaited/messages?from=2&wait=5m");
+        await PublishAsync("awaited", "two");
+        Assert.Equal(["two"], GetMessageTexts((await readTask).Json));
+    }
+
+    [Fact]
+    public async Task Long_poll_returns_503_when_the_member_stops()
+    {
+        await using var cluster = new TestCluster(1);
+        await cluster.StartAsync(1);
+        var api = cluster.CreateClient(1);
+        await api.PutAsync("/v1/topics/quiet", "{}");
+        using var connection = await RawTcpConnection.ConnectAsync(
+            new IPEndPoint(IPAddress.Loopback, cluster.Members[0].ApiPort)
+        );
+        await connection.SendAsync(
+            "GET /v1/topics/quiet/messages?wait=5m&as=reader&from=1 HTTP/1.1\r\nHost: localhost\r\n\r\n"
+        );
+        await Eventually.TrueAsync("the place is kept, and it waits", async () =>
+            (await api.GetAsync("/v1/topics/quiet")).Text.Contains("\"reader\":1", StringComparison.Ordinal)
+        );
+        await cluster.StopAsync(1);
+        Assert.StartsWith("HTTP/1.1 503 ", await connection.ReceiveAsync(13), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Consumer_resumes_from_its_acknowledged_offset()
+    {
+        await PublishLinesAsync("kept", 5);
+        Assert.Equal(5, GetMessageTexts((await _api.GetAsync("/v1/topics/kept/messages?as=mailer")).Json).Count);
+        Assert.Equal(
+            ["3"],
+            GetMessageTexts((await _api.GetAsync("/v1/topics/kept/messages?as=mailer&from=3&limit=1")).Json)
+        );
+        Assert.Equal(
+            ["3", "4", "5"],
+            GetMessageTexts((await _api.GetAsync("/v1/topics/kept/messages?as=mailer")).Json)
+        );
+        await _api.GetAsync("/v1/topics/kept/messages?as=mailer&from=2"); // A late confirmation.
+        Assert.Equal("""{"mailer":3}""", (await _api.GetAsync("/v1/topics/kept")).Json["readers"]!.ToJsonString());
+    }
+
+    [Fact]
+    public async Task Reading_trimmed_messages_returns_410_with_the_resume_offset()
+    {
+        await _api.PutAsync("/v1/topics/short", """{"maxMessages":2}""");
+        await PublishLinesAsync("short", 5);
+        var response = await _api.GetAsync("/v1/topics/short/messages?from=2&as=late");
+        Assert.Equal(
+            (HttpStatusCode.Gone, "history-gone", 0, 4),
+            (response.Status, response.ErrorCode, (int)response.Json["checkpoint"]!, (int)response.Json["next"]!)
+        );
+        Assert.Equal(
+            "The topic 'short' no longer has these messages. Go on from offset 4.",
+            (string?)response.Json["detail"]
+        );
+        Assert.Equal(["4", "5"], GetMessageTexts((await _api.GetAsync("/v1/topics/short/messages?as=late")).Json)); // No place was kept.
+    }
+
+    [Fact]
+    public async Task Rejects_an_event_ID_from_before_the_topic_was_recreated()
+    {
+        await PublishLinesAsync("anew", 2);
+        var topicId = (await _api.GetAsync("/v1/topics/anew")).Json["id"]!.ToJsonString();
+        Assert.Equal(
+            ["2"],
+            GetMessageTexts(
+                (
+                    await _api.SendAsync("GET", "/v1/topics/anew/messages", headers: ("Last-Event-ID", $"{topicId}-1"))
+                ).Json
+            )
+        );
+        await _api.DeleteAsync("/v1/topics/anew");
+        await PublishLinesAsync("anew", 2);
+        Assert.Equal(
+            "history-gone",
+            (
+                await _api.SendAsync("GET", "/v1/topics/anew/messages", headers: ("Last-Event-ID", $"{topicId}-1"))
+            ).ErrorCode
+        );
+    }
+
+    [Fact]
+    public async Task A_message_can_be_skipped_for_replicas()
+    {
+        await PublishLinesAsync("skipped", 1);
+        Assert.Equal(HttpStatusCode.NoContent, (await _api.PostAsync("/v1/topics/skipped/messages/1/skip")).Status);
+        Assert.Equal("no-message", (await _api.PostAsync("/v1/topics/skipped/messages/2/skip")).ErrorCode);
+    }
+
+    [Theory]
+    [InlineData(
+        "from=0",
+        "from is '0'; allowed: the 'cursor' of an earlier response, or an offset from 1 to 9223372036854775807."
+    )]
+    [InlineData("limit=0", "limit is '0'; allowed: a whole number from 1 to 9223372036854775807.")]
+    [InlineData("wait=30", "wait is '30'; allowed: a time such as 500ms, 30s or 2m, up to 5m.")]
+    [InlineData("wait=6m", "wait is '6m'; allowed: a time such as 500ms, 30s or 2m, up to 5m.")]
+    [InlineData("wait=s", "wait is 's'; allowed: a time such as 500ms, 30s or 2m, up to 5m.")]
+    [InlineData("as=a%20b", "A reader name must be 1 to 200 characters out of A-Z a-z 0-9 . _ : -")]
+    [InlineData("from=1", "Last-Event-ID is 'x-1'; allowed: the id of an event of this topic.", "x-1")]
+    public async Task Rejects_invalid_read_parameters(string query, string detail, string? lastEventId = null)
+    {
+        var response = await _api.SendAsync(
+            "GET",
+            $"/v1/topics/any/messages?{query}",
+            headers: lastEventId is null ? [] : [("Last-Event-ID", lastEventId)]
+        );
+        Assert.Equal((HttpStatusCode.BadRequest, detail), (response.Status, (string?)response.Json["detail"]));
+    }
+
+    private Task<TestResponse> PublishAsync(
+        string topic,
+        string text,
+        string contentType = "application/json",
+        params (string Name, string Value)[] headers
+    ) => _api.SendAsync("POST", $"/v1/topics/{topic}/messages", text, contentType, headers);
+
+    /// <summary>Publishes the numbers from 1 on.</summary>
+    private Task<TestResponse> PublishLinesAsync(string topic, int count) =>
+        _api.SendAsync(
+            "POST",
+            $"/v1/topics/{topic}/messages?lines=true",
+            string.Join('\n', Enumerable.Range(1, count)),
+            "text/plain"
+        );
+
+    private static IReadOnlyList<string> GetMessageTexts(System.Text.Json.Nodes.JsonNode page) =>
+        [.. page["messages"]!.AsArray().Select(message => (string)message!["data"]!)];
+}

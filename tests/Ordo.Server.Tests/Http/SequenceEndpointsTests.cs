@@ -1,0 +1,353 @@
+using System.Net;
+using Microsoft.AspNetCore.Hosting.Server;
+using Microsoft.AspNetCore.TestHost;
+using Microsoft.Extensions.DependencyInjection;
+using Ordo.Server.Tests.Hosting;
+
+namespace Ordo.Server.Tests.Http;
+
+public sealed class SequenceEndpointsTests(SingleMemberFixture member) : IClassFixture<SingleMemberFixture>
+{
+    private const string InvalidBodyMessage =
+        "The body must be a JSON object with at most start, step and keyRetentionMs, each once and a whole number; and for numbers as people print them "
+        + "format, period and yearBegins, texts, chronological, true or false, and starts, an object of whole numbers.";
+
+    private readonly TestApiClient _api = member.Api;
+
+    [Fact]
+    public async Task Create_is_idempotent_and_applies_start_and_step()
+    {
+        var created = await _api.PutAsync("/v1/sequences/fives", """{"start":10,"step":5}""");
+        Assert.Equal(
+            (HttpStatusCode.Created, """{"name":"fives","last":5,"step":5,"keyRetentionMs":604800000}"""),
+            (created.Status, created.Text)
+        );
+        Assert.Equal("/v1/sequences/fives", created.GetHeader("Location"));
+        Assert.Equal(
+            HttpStatusCode.OK,
+            (await _api.PutAsync("/v1/sequences/fives", """{"start":10,"step":5}""")).Status
+        );
+        Assert.Equal(
+            """{"name":"fives","first":10,"last":20}""",
+            (await _api.PostAsync("/v1/sequences/fives/next?count=3")).Text
+        );
+        Assert.Equal(
+            """{"name":"fives","last":20,"step":5,"keyRetentionMs":604800000}""",
+            (await _api.GetAsync("/v1/sequences/fives")).Text
+        );
+    }
+
+    [Fact]
+    public async Task Create_with_different_settings_reports_the_existing_ones()
+    {
+        await _api.PutAsync("/v1/sequences/there", """{"start":2,"step":3}""");
+        var response = await _api.PutAsync("/v1/sequences/there", """{"start":2,"step":4}""");
+        Assert.Equal((HttpStatusCode.Conflict, "differs"), (response.Status, response.ErrorCode));
+        Assert.Equal(
+            "The sequence 'there' exists with start 2, step 3 and a key retention of 604800000 ms.",
+            (string?)response.Json["detail"]
+        );
+    }
+
+    [Theory]
+    [InlineData("{}")]
+    [InlineData("""{"start":1,"step":1}""")]
+    [InlineData("""{"start":1,"step":1,"keyRetentionMs":604800000}""")]
+    [InlineData(" { } ")]
+    public async Task Omitted_settings_use_their_defaults(string body)
+    {
+        await _api.SendAsync("PUT", "/v1/sequences/defaults", "", "text/plain");
+        Assert.Equal(HttpStatusCode.OK, (await _api.PutAsync("/v1/sequences/defaults", body)).Status);
+    }
+
+    [Theory]
+    [InlineData("[]")]
+    [InlineData("null")]
+    [InlineData("{")]
+    [InlineData("{} x")]
+    [InlineData("{}{}")]
+    [InlineData("""{"start":"1"}""")]
+    [InlineData("""{"start":1.5}""")]
+    [InlineData("""{"start":1e3}""")]
+    [InlineData("""{"start":null}""")]
+    [InlineData("""{"start":{"x":1}}""")]
+    [InlineData("""{"begin":1}""")]
+    [InlineData("""{"start":1,"start":1}""")]
+    [InlineData("""{"start":1,}""")]
+    [InlineData("not json")]
+    [InlineData("""{"s\u0074art":1,"start":1}""")]
+    [InlineData("\"\\uD800\"")]
+    public async Task Rejects_a_malformed_create_body(string body)
+    {
+        var response = await _api.PutAsync("/v1/sequences/shapes", body);
+        Assert.Equal(
+            (HttpStatusCode.BadRequest, InvalidBodyMessage),
+            (response.Status, (string?)response.Json["detail"])
+        );
+    }
+
+    [Theory]
+    [InlineData("""{"start":-1}""", "A start must be 0 to 9223372036854775807.")]
+    [InlineData("""{"start":9223372036854775808}""", "A start must be 0 to 9223372036854775807.")]
+    [InlineData("""{"step":0}""", "A step must be 1 to 1000000000.")]
+    [InlineData("""{"step":1000000001}""", "A step must be 1 to 1000000000.")]
+    [InlineData(
+        """{"keyRetentionMs":999}""",
+        "A key retention must be 1000 to 2592000000 milliseconds (1 second to 30 days)."
+    )]
+    [InlineData(
+        """{"keyRetentionMs":2592000001}""",
+        "A key retention must be 1000 to 2592000000 milliseconds (1 second to 30 days)."
+    )]
+    public async Task Rejects_out_of_range_settings(string body, string detail)
+    {
+        var response = await _api.PutAsync("/v1/sequences/numbers", body);
+        Assert.Equal((HttpStatusCode.BadRequest, detail), (response.Status, (string?)response.Json["detail"]));
+    }
+
+    [Theory]
+    [InlineData("""{"start":0}""")]
+    [InlineData("""{"start":9223372036854775807}""")]
+    [InlineData("""{"step":1000000000}""")]
+    [InlineData("""{"keyRetentionMs":1000}""")]
+    [InlineData("""{"keyRetentionMs":2592000000}""")]
+    public async Task Accepts_settings_at_their_limits(string body)
+    {
+        Assert.Equal(
+            HttpStatusCode.Created,
+            (await _api.PutAsync($"/v1/sequences/edge-{Guid.NewGuid():N}", body)).Status
+        );
+    }
+
+    [Fact]
+    public async Task Validates_the_content_type_and_size_of_the_body()
+    {
+        Assert.Equal(
+            HttpStatusCode.UnsupportedMediaType,
+            (await _api.SendAsync("PUT", "/v1/sequences/typed", "{}", "text/plain")).Status
+        );
+        Assert.Equal(
+            HttpStatusCode.UnsupportedMediaType,
+            (await _api.SendAsync("PUT", "/v1/sequences/typed", "{}", "")).Status
+        );
+        Assert.Equal(
+            HttpStatusCode.RequestEntityTooLarge,
+            (await _api.PutAsync("/v1/sequences/typed", new string(' ', (64 * 1024) + 1))).Status
+        );
+        Assert.Equal(
+            HttpStatusCode.Created,
+            (await _api.SendAsync("PUT", "/v1/sequences/typed", "{}", "application/json; charset=utf-8")).Status
+        );
+    }
+
+    [Fact]
+    public async Task Removed_sequence_must_be_recreated_explicitly_and_then_restarts()
+    {
+        await _api.PostAsync("/v1/sequences/gone/next?count=5");
+        var removed = await _api.DeleteAsync("/v1/sequences/gone");
+        Assert.Equal((HttpStatusCode.NoContent, ""), (removed.Status, removed.Text));
+        Assert.Equal(
+            (HttpStatusCode.NotFound, "unknown-sequence"),
+            (
+                (await _api.GetAsync("/v1/sequences/gone")).Status,
+                (await _api.DeleteAsync("/v1/sequences/gone")).ErrorCode
+            )
+        );
+        var rejected = await _api.PostAsync("/v1/sequences/gone/next");
+        Assert.Equal((HttpStatusCode.Conflict, "removed"), (rejected.Status, rejected.ErrorCode));
+        Assert.Equal(
+            "The sequence 'gone' was removed. Create it to take ids again: with start 6 and the step it had, to go on where it ended.",
+            (string?)rejected.Json["detail"]
+        );
+        Assert.Equal("unknown-sequence", (await _api.PostAsync("/v1/sequences/gone/next?create=false")).ErrorCode);
+
+        var created = await _api.PutAsync("/v1/sequences/gone", "{}");
+        Assert.Equal(
+            (
+                HttpStatusCode.Created,
+                """{"name":"gone","last":0,"step":1,"keyRetentionMs":604800000,"removedNext":6}"""
+            ),
+            (created.Status, created.Text)
+        );
+        Assert.Equal(1, (long)(await _api.PostAsync("/v1/sequences/gone/next")).Json["first"]!);
+    }
+
+    [Fact]
+    public async Task Key_retention_can_be_updated()
+    {
+        await _api.PutAsync("/v1/sequences/kept", "{}");
+        var updated = await _api.SendAsync("PATCH", "/v1/sequences/kept", """{"keyRetentionMs":2592000000}""");
+        Assert.Equal(
+            (HttpStatusCode.OK, """{"name":"kept","last":0,"step":1,"keyRetentionMs":2592000000}"""),
+            (updated.Status, updated.Text)
+        );
+        Assert.Equal(updated.Text, (await _api.GetAsync("/v1/sequences/kept")).Text);
+        Assert.Equal(HttpStatusCode.OK, (await _api.PutAsync("/v1/sequences/kept", "{}")).Status);
+        Assert.Equal(
+            "unknown-sequence",
+            (await _api.SendAsync("PATCH", "/v1/sequences/nobody", """{"keyRetentionMs":1000}""")).ErrorCode
+        );
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("{}")]
+    [InlineData("""{"keyRetentionMs":1000,"step":1}""")]
+    [InlineData("""{"keyRetentionMs":"7d"}""")]
+    [InlineData(
+        """{"keyRetentionMs":0}""",
+        "A key retention must be 1000 to 2592000000 milliseconds (1 second to 30 days)."
+    )]
+    public async Task Rejects_an_invalid_update_body(
+        string body,
+        string detail =
+            "The body must be a JSON object with keyRetentionMs, a whole number, or with format, a text, and nothing else."
+    )
+    {
+        var response = await _api.SendAsync("PATCH", "/v1/sequences/kept", body);
+        Assert.Equal((HttpStatusCode.BadRequest, detail), (response.Status, (string?)response.Json["detail"]));
+    }
+
+    [Fact]
+    public async Task List_is_in_ordinal_order_and_supports_paging()
+    {
+        foreach (var name in new[] { "z:b", "z:B", "z:a1", "z:a" })
+        {
+            await _api.PutAsync($"/v1/sequences/{name}", "{}");
+        }
+
+        Assert.Equal(["z:B", "z:a", "z:a1", "z:b"], await ListNamesAsync("?after=z:"));
+        Assert.Equal(["z:B", "z:a"], await ListNamesAsync("?after=z:&limit=2"));
+        Assert.Equal(["z:a1", "z:b"], await ListNamesAsync("?after=z:a&limit=2&read=local"));
+        Assert.Empty(await ListNamesAsync("?after=zz"));
+        Assert.Equal(
+            ["z:B", "z:a", "z:a1", "z:b"],
+            (await ListNamesAsync("")).Where(name => name.StartsWith("z:", StringComparison.Ordinal))
+        );
+    }
+
+    [Fact]
+    public async Task List_is_empty_without_sequences()
+    {
+        await using var cluster = new TestCluster(1);
+        await cluster.StartAsync(1);
+        Assert.Equal("""{"sequences":[]}""", (await cluster.CreateClient(1).GetAsync("/v1/sequences")).Text);
+    }
+
+    [Fact]
+    public async Task Long_list_is_returned_completely()
+    {
+        const int Count = 2345; // More than is read from the member at once.
+        await Task.WhenAll(
+            Enumerable
+                .Range(0, Count)
+                .Select(i => _api.PutAsync($"/v1/sequences/long-{i:D5}-{new string('x', 50)}", "{}"))
+        );
+        Assert.Equal(
+            Count,
+            (await ListNamesAsync("")).Distinct().Count(name => name.StartsWith("long-", StringComparison.Ordinal))
+        );
+        var names = await ListNamesAsync("");
+        Assert.Equal(names.Order(StringComparer.Ordinal), names);
+        Assert.Equal(1999, (await ListNamesAsync("?after=long-&limit=1999")).Count);
+        Assert.Equal(2000, (await ListNamesAsync("?after=long-&limit=2000")).Distinct().Count());
+    }
+
+    [Fact]
+    public async Task Long_list_is_streamed_with_backpressure()
+    {
+        // Some 500 KB of text: more than lies between a member and whoever asks.
+        await Task.WhenAll(
+            Enumerable
+                .Range(0, 2000)
+                .Select(i => _api.PutAsync($"/v1/sequences/taken-{i:D5}-{new string('x', 180)}", "{}"))
+        );
+        using var client = ((TestServer)member.Services.GetRequiredService<IServer>()).CreateClient();
+        using var response = await client.GetAsync(
+            "/v1/sequences?after=taken-",
+            HttpCompletionOption.ResponseHeadersRead,
+            TestContext.Current.CancellationToken
+        );
+        await _api.PutAsync("/v1/sequences/taken-later", "{}");
+        Assert.Contains(
+            "taken-later",
+            await response.Content.ReadAsStringAsync(TestContext.Current.CancellationToken),
+            StringComparison.Ordinal
+        );
+    }
+
+    [Theory]
+    [InlineData("limit=0", "limit is '0'; allowed: a whole number from 1 to 9223372036854775807.")]
+    [InlineData("limit=-1", "limit is '-1'; allowed: a whole number from 1 to 9223372036854775807.")]
+    [InlineData(
+        "limit=9223372036854775808",
+        "limit is '9223372036854775808'; allowed: a whole number from 1 to 9223372036854775807."
+    )]
+    [InlineData("limit=x", "limit is 'x'; allowed: a whole number from 1 to 9223372036854775807.")]
+    [InlineData(
+        "after=a%20b",
+        "after is 'a b': A sequence name must be 1 to 200 characters out of A-Z a-z 0-9 . _ : -"
+    )]
+    [InlineData("read=dirty", "read is 'dirty'; allowed: linearizable or local.")]
+    [InlineData("read=", "read is ''; allowed: linearizable or local.")]
+    public async Task Rejects_an_invalid_list_query(string query, string detail)
+    {
+        var response = await _api.GetAsync($"/v1/sequences?{query}");
+        Assert.Equal(
+            (HttpStatusCode.BadRequest, "invalid", detail),
+            (response.Status, response.ErrorCode, (string?)response.Json["detail"])
+        );
+    }
+
+    [Theory]
+    [InlineData("2147483647")]
+    [InlineData("99999999999")]
+    [InlineData("9223372036854775807")]
+    public async Task Limit_above_the_sequence_count_returns_all_sequences(string limit)
+    {
+        await _api.PutAsync("/v1/sequences/one-at-least", "{}");
+        Assert.Equal(await ListNamesAsync(""), await ListNamesAsync($"?limit={limit}"));
+    }
+
+    [Theory]
+    [InlineData("", "linearizable")]
+    [InlineData("?read=linearizable", "linearizable")]
+    [InlineData("?read=local", "local")]
+    public async Task Read_reports_its_consistency_level_in_a_header(string query, string level)
+    {
+        await _api.PutAsync("/v1/sequences/read", "{}");
+        Assert.Equal(level, (await _api.GetAsync($"/v1/sequences/read{query}")).GetHeader("Ordo-Read"));
+        Assert.Equal(level, (await _api.GetAsync($"/v1/sequences{query}")).GetHeader("Ordo-Read"));
+    }
+
+    [Theory]
+    [InlineData("GET", "/v1/sequences/a%20b")]
+    [InlineData("PUT", "/v1/sequences/a%20b")]
+    [InlineData("DELETE", "/v1/sequences/a%20b")]
+    [InlineData("GET", "/v1/sequences/a%20b/keys/k")]
+    public async Task Every_endpoint_rejects_an_invalid_name(string method, string path)
+    {
+        Assert.Equal(HttpStatusCode.BadRequest, (await _api.SendAsync(method, path)).Status);
+    }
+
+    [Fact]
+    public async Task Delete_rejects_a_body_other_than_an_empty_object()
+    {
+        Assert.Equal(
+            HttpStatusCode.UnsupportedMediaType,
+            (await _api.SendAsync("DELETE", "/v1/sequences/x", "a=1", "text/plain")).Status
+        );
+        Assert.Equal(
+            HttpStatusCode.BadRequest,
+            (await _api.SendAsync("DELETE", "/v1/sequences/x", """{"count":1}""")).Status
+        );
+        Assert.Equal(HttpStatusCode.NotFound, (await _api.SendAsync("DELETE", "/v1/sequences/x", "{}")).Status); // What many libraries send for none.
+    }
+
+    private async Task<IReadOnlyList<string>> ListNamesAsync(string query) =>
+        [
+            .. (await _api.GetAsync($"/v1/sequences{query}")).Json["sequences"]!
+                .AsArray()
+                .Select(sequence => (string)sequence!["name"]!),
+        ];
+}

@@ -1,0 +1,164 @@
+using System.Net;
+using Ordo.Server.Tests.Hosting;
+
+namespace Ordo.Server.Tests.Http;
+
+public sealed class SessionEndpointsTests(SingleMemberFixture member) : IClassFixture<SingleMemberFixture>
+{
+    private readonly TestApiClient _api = member.Api;
+
+    [Fact]
+    public async Task Retried_session_request_is_executed_once()
+    {
+        var session = await OpenSessionAsync();
+        var first = await NextAsync("once", session, requestNumber: 1, lowestPending: 1);
+        var retry = await NextAsync("once", session, requestNumber: 1, lowestPending: 1);
+        Assert.Equal("""{"name":"once","first":1,"last":1}""", first.Text);
+        Assert.Equal(first.Text, retry.Text);
+        Assert.Equal((null, null), (first.GetHeader("Ordo-Repeated"), retry.GetHeader("Ordo-Repeated")));
+        Assert.Equal(2, (long)(await NextAsync("once", session, requestNumber: 2, lowestPending: 1)).Json["first"]!);
+    }
+
+    [Fact]
+    public async Task Rejects_a_request_number_reused_for_a_different_request()
+    {
+        var session = await OpenSessionAsync();
+        await NextAsync("mine", session, requestNumber: 1, lowestPending: 1);
+        var removed = await _api.DeleteAsync("/v1/sequences/mine", CreateSessionHeaders(session, 1, 1));
+        Assert.Equal((HttpStatusCode.UnprocessableEntity, "number-reused"), (removed.Status, removed.ErrorCode));
+        Assert.Equal(1, (long)(await _api.GetAsync("/v1/sequences/mine")).Json["last"]!);
+    }
+
+    [Fact]
+    public async Task Create_and_remove_are_deduplicated_in_a_session()
+    {
+        var session = await OpenSessionAsync();
+        Assert.Equal(
+            HttpStatusCode.Created,
+            (await _api.PutAsync("/v1/sequences/made", "{}", CreateSessionHeaders(session, 1, 1))).Status
+        );
+        Assert.Equal(
+            HttpStatusCode.Created,
+            (await _api.PutAsync("/v1/sequences/made", "{}", CreateSessionHeaders(session, 1, 1))).Status
+        );
+        Assert.Equal(
+            HttpStatusCode.NoContent,
+            (await _api.DeleteAsync("/v1/sequences/made", CreateSessionHeaders(session, 2, 1))).Status
+        );
+        Assert.Equal(
+            HttpStatusCode.NoContent,
+            (await _api.DeleteAsync("/v1/sequences/made", CreateSessionHeaders(session, 2, 1))).Status
+        );
+        Assert.Equal(
+            HttpStatusCode.NotFound,
+            (await _api.DeleteAsync("/v1/sequences/made", CreateSessionHeaders(session, 3, 1))).Status
+        );
+    }
+
+    [Fact]
+    public async Task Acknowledged_response_is_discarded()
+    {
+        var session = await OpenSessionAsync();
+        await NextAsync("dropped", session, requestNumber: 1, lowestPending: 1);
+        await NextAsync("dropped", session, requestNumber: 2, lowestPending: 2);
+        var response = await NextAsync("dropped", session, requestNumber: 1, lowestPending: 1);
+        Assert.Equal((HttpStatusCode.Conflict, "answer-dropped"), (response.Status, response.ErrorCode));
+    }
+
+    [Fact]
+    public async Task Rejects_a_request_number_outside_the_window()
+    {
+        var session = await OpenSessionAsync();
+        Assert.Equal(
+            HttpStatusCode.OK,
+            (await NextAsync("window", session, requestNumber: 1024, lowestPending: 1)).Status
+        );
+        var response = await NextAsync("window", session, requestNumber: 1025, lowestPending: 1);
+        Assert.Equal((HttpStatusCode.Conflict, "session-window"), (response.Status, response.ErrorCode));
+    }
+
+    [Fact]
+    public async Task Rejects_an_unknown_session()
+    {
+        var response = await NextAsync("stranger", session: "123456789", requestNumber: 1, lowestPending: 1);
+        Assert.Equal((HttpStatusCode.Conflict, "session-unknown"), (response.Status, response.ErrorCode));
+    }
+
+    [Fact]
+    public async Task A_closed_session_is_unknown()
+    {
+        var session = await OpenSessionAsync();
+        Assert.Equal(HttpStatusCode.NoContent, (await _api.DeleteAsync($"/v1/sessions/{session}")).Status);
+        Assert.Equal(
+            "session-unknown",
+            (await NextAsync("closed", session, requestNumber: 1, lowestPending: 1)).ErrorCode
+        );
+        var retry = await _api.DeleteAsync($"/v1/sessions/{session}");
+        Assert.Equal((HttpStatusCode.NotFound, "session-unknown"), (retry.Status, retry.ErrorCode));
+    }
+
+    [Theory]
+    [InlineData("0")]
+    [InlineData("-1")]
+    [InlineData("abc")]
+    [InlineData("99999999999999999999")]
+    public async Task Rejects_a_session_ID_that_is_not_a_positive_integer(string id)
+    {
+        Assert.Equal(HttpStatusCode.BadRequest, (await _api.DeleteAsync($"/v1/sessions/{id}")).Status);
+    }
+
+    [Fact]
+    public async Task Requires_all_three_session_headers()
+    {
+        var session = await OpenSessionAsync();
+        foreach (var omitted in CreateSessionHeaders(session, 1, 1))
+        {
+            var response = await _api.PostAsync(
+                "/v1/sequences/together/next",
+                [.. CreateSessionHeaders(session, 1, 1).Where(header => header != omitted)]
+            );
+            Assert.Equal(HttpStatusCode.BadRequest, response.Status);
+            Assert.Equal(
+                "Ordo-Session, Ordo-Request and Ordo-Lowest-Awaited must be given together, each a whole number from 1 on.",
+                (string?)response.Json["detail"]
+            );
+        }
+    }
+
+    [Theory]
+    [InlineData("1", "0", "1")]
+    [InlineData("1", "1", "2")]
+    [InlineData("x", "1", "1")]
+    [InlineData("0", "1", "1")]
+    [InlineData("1", "1", "0")]
+    public async Task Rejects_invalid_session_header_values(string session, string requestNumber, string lowestPending)
+    {
+        var response = await _api.PostAsync(
+            "/v1/sequences/sense/next",
+            ("Ordo-Session", session),
+            ("Ordo-Request", requestNumber),
+            ("Ordo-Lowest-Awaited", lowestPending)
+        );
+        Assert.Equal((HttpStatusCode.BadRequest, "invalid"), (response.Status, response.ErrorCode));
+    }
+
+    private async Task<string> OpenSessionAsync()
+    {
+        var opened = await _api.PostAsync("/v1/sessions");
+        var session = (ulong)opened.Json["session"]!;
+        Assert.Equal(
+            (HttpStatusCode.Created, $"/v1/sessions/{session}"),
+            (opened.Status, opened.GetHeader("Location"))
+        );
+        return $"{session}";
+    }
+
+    private Task<TestResponse> NextAsync(string name, string session, int requestNumber, int lowestPending) =>
+        _api.PostAsync($"/v1/sequences/{name}/next", CreateSessionHeaders(session, requestNumber, lowestPending));
+
+    private static (string Name, string Value)[] CreateSessionHeaders(
+        string session,
+        int requestNumber,
+        int lowestPending
+    ) => [("Ordo-Session", session), ("Ordo-Request", $"{requestNumber}"), ("Ordo-Lowest-Awaited", $"{lowestPending}")];
+}

@@ -1,0 +1,132 @@
+using System.Net;
+using System.Text.RegularExpressions;
+using Ordo.Server.Tests.Hosting;
+
+namespace Ordo.Server.Tests.Http;
+
+public sealed partial class TopicEndpointsTests(SingleMemberFixture member) : IClassFixture<SingleMemberFixture>
+{
+    private const string InvalidBodyMessage =
+        "The body must be a JSON object with at most maxMessages, maxBytes and maxAgeMs, whole numbers, and onlyCovered, true or false, each once.";
+
+    private readonly TestApiClient _api = member.Api;
+
+    [Fact]
+    public async Task Create_is_idempotent_and_applies_the_retention()
+    {
+        var created = await _api.PutAsync("/v1/topics/news", """{"maxMessages":3,"maxAgeMs":60000}""");
+        Assert.Equal((HttpStatusCode.Created, "/v1/topics/news"), (created.Status, created.GetHeader("Location")));
+        Assert.Equal(
+            """{"name":"news","id":N,"first":1,"last":0,"bytes":0,"limits":{"maxMessages":3,"maxBytes":0,"maxAgeMs":60000,"onlyCovered":false},"checkpoint":0,"readers":{}}""",
+            TopicIdRegex().Replace(created.Text, "\"id\":N")
+        );
+        var retry = await _api.PutAsync("/v1/topics/news", """{"maxMessages":3,"maxAgeMs":60000}""");
+        Assert.Equal((HttpStatusCode.OK, created.Text), (retry.Status, retry.Text));
+        Assert.Equal(created.Text, (await _api.GetAsync("/v1/topics/news")).Text);
+        Assert.Equal("differs", (await _api.PutAsync("/v1/topics/news", "{}")).ErrorCode);
+    }
+
+    [Fact]
+    public async Task Update_changes_only_the_specified_retention_settings()
+    {
+        await _api.PutAsync("/v1/topics/changed", """{"maxMessages":3,"maxBytes":5000}""");
+        var updated = await _api.SendAsync("PATCH", "/v1/topics/changed", """{"maxMessages":1}""");
+        Assert.Equal(
+            (HttpStatusCode.OK, """{"maxMessages":1,"maxBytes":5000,"maxAgeMs":0,"onlyCovered":false}"""),
+            (updated.Status, updated.Json["limits"]!.ToJsonString())
+        );
+        Assert.Equal("unknown-topic", (await _api.SendAsync("PATCH", "/v1/topics/nobody", "{}")).ErrorCode);
+    }
+
+    [Theory]
+    [InlineData("[]")]
+    [InlineData("""{"maxMessages":"3"}""")]
+    [InlineData("""{"maxAge":3}""")]
+    [InlineData(
+        """{"maxMessages":-3}""",
+        "A topic's limits must be 0 (none) or more: messages, bytes, and an age in milliseconds."
+    )]
+    public async Task Rejects_invalid_retention_settings(string body, string detail = InvalidBodyMessage)
+    {
+        var response = await _api.PutAsync("/v1/topics/wrong", body);
+        Assert.Equal((HttpStatusCode.BadRequest, detail), (response.Status, (string?)response.Json["detail"]));
+    }
+
+    [Fact]
+    public async Task Removed_topic_is_not_found()
+    {
+        await _api.PutAsync("/v1/topics/gone", "{}");
+        Assert.Equal(HttpStatusCode.NoContent, (await _api.DeleteAsync("/v1/topics/gone")).Status);
+        Assert.Equal("unknown-topic", (await _api.DeleteAsync("/v1/topics/gone")).ErrorCode);
+        Assert.Equal("unknown-topic", (await _api.GetAsync("/v1/topics/gone")).ErrorCode);
+    }
+
+    [Fact]
+    public async Task List_is_in_ordinal_order_and_supports_paging()
+    {
+        foreach (var name in new[] { "z:b", "z:B", "z:a" })
+        {
+            await _api.PutAsync($"/v1/topics/{name}", "{}");
+        }
+
+        Assert.Equal(["z:B", "z:a", "z:b"], await ListNamesAsync("?after=z:"));
+        Assert.Equal(["z:a"], await ListNamesAsync("?after=z:B&limit=1&read=local"));
+        Assert.Equal(
+            "after is 'a b': A topic name must be 1 to 200 characters out of A-Z a-z 0-9 . _ : -",
+            (string?)(await _api.GetAsync("/v1/topics?after=a%20b")).Json["detail"]
+        );
+    }
+
+    [Fact]
+    public async Task Consumer_offset_can_be_advanced_rewound_and_removed()
+    {
+        await _api.SendAsync("POST", "/v1/topics/read/messages?lines=true", "1\n2\n3\n4\n5\n6");
+        Assert.Equal(
+            HttpStatusCode.NoContent,
+            (await _api.PutAsync("/v1/topics/read/readers/mailer", """{"next":7}""")).Status
+        );
+        Assert.Equal(
+            HttpStatusCode.NoContent,
+            (await _api.PutAsync("/v1/topics/read/readers/mailer", """{"next":4}""")).Status
+        );
+        Assert.Equal("""{"mailer":4}""", (await _api.GetAsync("/v1/topics/read")).Json["readers"]!.ToJsonString());
+        Assert.Equal(HttpStatusCode.NoContent, (await _api.DeleteAsync("/v1/topics/read/readers/mailer")).Status);
+        Assert.Equal("unknown-reader", (await _api.DeleteAsync("/v1/topics/read/readers/mailer")).ErrorCode);
+        Assert.Equal("""{}""", (await _api.GetAsync("/v1/topics/read")).Json["readers"]!.ToJsonString());
+    }
+
+    [Theory]
+    [InlineData("{}", "The body must be a JSON object with next, a cursor or an offset, and nothing else.")]
+    [InlineData("""{"next":0}""", "An offset must be 1 to 9223372036854775807.")]
+    public async Task Rejects_a_missing_or_invalid_consumer_offset(string body, string detail) =>
+        Assert.Equal(detail, (string?)(await _api.PutAsync("/v1/topics/read/readers/mailer", body)).Json["detail"]);
+
+    [Theory]
+    [InlineData("GET", "/v1/topics/a%20b")]
+    [InlineData("PUT", "/v1/topics/a%20b")]
+    [InlineData("PATCH", "/v1/topics/a%20b")]
+    [InlineData("DELETE", "/v1/topics/a%20b")]
+    [InlineData("DELETE", "/v1/topics/a%20b/readers/r")]
+    [InlineData("DELETE", "/v1/topics/a/readers/r%20r")]
+    [InlineData("PUT", "/v1/topics/a/readers/r%20r")]
+    [InlineData("GET", "/v1/topics/a%20b/messages")]
+    [InlineData("POST", "/v1/topics/a%20b/messages")]
+    [InlineData("POST", "/v1/topics/a%20b/messages/1/skip")]
+    [InlineData("POST", "/v1/topics/a/messages/x/skip")]
+    [InlineData("POST", "/v1/topics/a/messages/0/skip")]
+    [InlineData("GET", "/v1/topics/a%20b/checkpoint")]
+    [InlineData("PUT", "/v1/topics/a%20b/checkpoint?offset=1")]
+    [InlineData("PUT", "/v1/topics/a/checkpoint")]
+    public async Task Every_endpoint_rejects_invalid_names_and_offsets(string method, string path) =>
+        Assert.Equal(HttpStatusCode.BadRequest, (await _api.SendAsync(method, path)).Status);
+
+    private async Task<IReadOnlyList<string>> ListNamesAsync(string query) =>
+        [
+            .. (await _api.GetAsync($"/v1/topics{query}")).Json["topics"]!
+                .AsArray()
+                .Select(topic => (string)topic!["name"]!),
+        ];
+
+    [GeneratedRegex("\"id\":[0-9]+", RegexOptions.None, matchTimeoutMilliseconds: RegexDefaults.TimeoutMs)]
+    private static partial Regex TopicIdRegex();
+}

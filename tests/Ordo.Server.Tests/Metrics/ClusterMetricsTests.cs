@@ -1,0 +1,143 @@
+using System.Net;
+using System.Net.Security;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using System.Text.RegularExpressions;
+using Ordo.Server.Options;
+using Ordo.Server.Tests.Hosting;
+
+namespace Ordo.Server.Tests.Metrics;
+
+/// <summary>
+/// Two members with a certificate, which share one process here as they do under <c>ordo up</c>. They know of each
+/// other.
+/// </summary>
+public sealed class TwoMemberTlsFixture : IAsyncLifetime
+{
+    private readonly TemporaryFolder _folder = new();
+    private readonly TestCluster _cluster;
+    private readonly HttpClient _client;
+
+    public TwoMemberTlsFixture()
+    {
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        var (request, names) = (
+            new CertificateRequest("CN=ordo", key, HashAlgorithmName.SHA256),
+            new SubjectAlternativeNameBuilder()
+        );
+        names.AddIpAddress(IPAddress.Loopback);
+        request.CertificateExtensions.Add(names.Build());
+        var certificate = request.CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), CertificateExpiry);
+        var chainPolicy = new X509ChainPolicy
+        {
+            TrustMode = X509ChainTrustMode.CustomRootTrust,
+            CustomTrustStore = { certificate },
+            RevocationMode = X509RevocationMode.NoCheck,
+        };
+        _client = new HttpClient(
+            new SocketsHttpHandler
+            {
+                SslOptions = new SslClientAuthenticationOptions { CertificateChainPolicy = chainPolicy },
+            }
+        );
+        File.WriteAllText(_folder["certificate.pem"], certificate.ExportCertificatePem());
+        File.WriteAllText(_folder["key.pem"], key.ExportPkcs8PrivateKeyPem());
+        _cluster = new TestCluster(2)
+        {
+            ConfigureOptions = options =>
+                options with
+                {
+                    Tls = new TlsFiles(_folder["certificate.pem"], _folder["key.pem"], ""),
+                },
+        };
+    }
+
+    public DateTimeOffset CertificateExpiry { get; } =
+        new(DateTimeOffset.UtcNow.Year + 1, 1, 2, 3, 4, 5, TimeSpan.Zero);
+
+    public async ValueTask InitializeAsync()
+    {
+        await Task.WhenAll(_cluster.StartAsync(1), _cluster.StartAsync(2));
+        using var response = await _client.PostAsync(
+            GetUri(1, "/v1/sequences/mine/next"),
+            content: null,
+            TestContext.Current.CancellationToken
+        );
+        response.EnsureSuccessStatusCode();
+        await Eventually.TrueAsync("member 2 told that it has everything", async () =>
+            (await GetMetricLinesAsync(1)).Contains("ordo_lag_entries{member=\"2\"} 0")
+        );
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        _client.Dispose();
+        await _cluster.DisposeAsync();
+        _folder.Dispose();
+    }
+
+    public async Task<string[]> GetMetricLinesAsync(int memberId) =>
+        (await _client.GetStringAsync(GetUri(memberId, "/metrics"), TestContext.Current.CancellationToken)).Split(
+            '\n',
+            StringSplitOptions.RemoveEmptyEntries
+        );
+
+    private Uri GetUri(int memberId, string path) =>
+        new($"https://127.0.0.1:{_cluster.Members[memberId - 1].ApiPort}{path}");
+}
+
+public sealed partial class ClusterMetricsTests(TwoMemberTlsFixture fixture) : IClassFixture<TwoMemberTlsFixture>
+{
+    [Fact]
+    public async Task Each_member_exports_its_own_metrics_and_the_lag_of_its_peer()
+    {
+        var (first, second) = (await fixture.GetMetricLinesAsync(1), await fixture.GetMetricLinesAsync(2));
+        Assert.Single(first, line =>
+            line.StartsWith("ordo_role{", StringComparison.Ordinal) && line.EndsWith(" 1", StringComparison.Ordinal)
+        );
+        Assert.DoesNotContain(first, line =>
+            line.StartsWith("ordo_lag_entries{member=\"1\"}", StringComparison.Ordinal)
+        );
+        Assert.Single(first, line =>
+            line.StartsWith("http_server_request_duration_seconds_count", StringComparison.Ordinal)
+            && line.Contains("/next", StringComparison.Ordinal)
+        );
+        Assert.DoesNotContain(second, line => line.Contains("/next", StringComparison.Ordinal));
+        Assert.Contains("ordo_request_duration_seconds_count{operation=\"next\"} 1", first);
+        Assert.Contains($"ordo_certificate_expiry_seconds {fixture.CertificateExpiry.ToUnixTimeSeconds()}", first);
+    }
+
+    /// <summary>
+    /// Dashboards, alerts and scripts of users name these: a figure may come, but none may go or become another.
+    /// </summary>
+    [Theory]
+    [InlineData("docs/OPERATIONS.md", 40)]
+    [InlineData("deploy/alerts.yml", 12)]
+    [InlineData("deploy/grafana.json", 18)]
+    public async Task Every_metric_named_in_docs_alerts_and_dashboard_is_exported(string file, int minCount)
+    {
+        var lines = await fixture.GetMetricLinesAsync(1);
+        var exported = lines
+            .SelectMany(line => MetricNameRegex().Matches(line).Select(match => match.Value))
+            .ToHashSet(StringComparer.Ordinal);
+        var text = await File.ReadAllTextAsync(
+            Path.Combine(Repository.Root, file),
+            TestContext.Current.CancellationToken
+        );
+        var referenced = MetricNameRegex()
+            .Matches(text)
+            .Select(match => match.Value)
+            .Distinct(StringComparer.Ordinal)
+            .ToList();
+        Assert.InRange(referenced.Count, minCount, 200);
+        Assert.Empty(referenced.Except(exported));
+    }
+
+    // Names of metrics, and of labels that are written like them.
+    [GeneratedRegex(
+        @"\b(ordo|process|dotnet|http)_[a-z_]+[a-z]\b",
+        RegexOptions.ExplicitCapture,
+        matchTimeoutMilliseconds: RegexDefaults.TimeoutMs
+    )]
+    private static partial Regex MetricNameRegex();
+}

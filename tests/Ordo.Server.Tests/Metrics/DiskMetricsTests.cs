@@ -1,0 +1,23 @@
+using Ordo.Server.Metrics;
+
+namespace Ordo.Server.Tests.Metrics;
+
+public sealed class DiskMetricsTests
+{
+    [Fact]
+    public void Reports_free_bytes_of_the_file_system_containing_the_directory()
+    {
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "/proc is a file system without a byte to write, and only here.");
+        Assert.Equal(0, new DiskMetrics("/proc/self").GetFreeBytes());
+        using var directory = new TemporaryFolder();
+        Assert.True(new DiskMetrics(directory.Path).GetFreeBytes() > 0);
+    }
+
+    [Fact]
+    public void Free_bytes_are_null_for_a_missing_directory()
+    {
+        using var directory = new TemporaryFolder();
+        Assert.SkipWhen(OperatingSystem.IsWindows(), "There the whole drive is asked.");
+        Assert.Null(new DiskMetrics(directory["gone"] + "/never").GetFreeBytes());
+    }
+}

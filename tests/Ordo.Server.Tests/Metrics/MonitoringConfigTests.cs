@@ -1,0 +1,66 @@
+using System.Text.Json.Nodes;
+
+namespace Ordo.Server.Tests.Metrics;
+
+/// <summary>The files of deploy/ for Prometheus and Grafana, as Prometheus itself reads them.</summary>
+[Tier(TestTier.Integration)]
+public sealed class MonitoringConfigTests : IDisposable
+{
+    private const string PromtoolPath = "/usr/bin/promtool";
+
+    private readonly TemporaryFolder _folder = new();
+    private readonly string _deployDirectory = Path.Combine(Repository.Root, "deploy");
+
+    public MonitoringConfigTests() =>
+        Prerequisite.Require(File.Exists(PromtoolPath), "promtool from the package prometheus");
+
+    public void Dispose() => _folder.Dispose();
+
+    [Fact]
+    public async Task Alert_rules_pass_their_promtool_tests()
+    {
+        var result = await TestProcess.RunAsync(_deployDirectory, PromtoolPath, ["test", "rules", "alerts.test.yml"]);
+        Assert.True(result.ExitCode == 0, string.Join('\n', [.. result.OutputLines, .. result.ErrorLines]));
+    }
+
+    /// <summary>Nothing here runs Grafana; what it would ask, Prometheus must at least understand.</summary>
+    [Fact]
+    public async Task Every_dashboard_query_is_valid_PromQL()
+    {
+        var dashboard = JsonNode.Parse(
+            await File.ReadAllTextAsync(
+                Path.Combine(_deployDirectory, "grafana.json"),
+                TestContext.Current.CancellationToken
+            )
+        )!;
+        var queries = dashboard["panels"]!
+            .AsArray()
+            .SelectMany(panel => panel!["targets"]!.AsArray())
+            .Select(target => (string)target!["expr"]!)
+            .ToList();
+        Assert.InRange(queries.Count, 15, 100);
+        var rules = queries.Select(
+            (query, index) =>
+                new JsonObject
+                {
+                    ["record"] = $"question_{index}",
+                    ["expr"] = query
+                        .Replace("$__rate_interval", "1m", StringComparison.Ordinal)
+                        .Replace("$job", "ordo", StringComparison.Ordinal),
+                }
+        );
+        var rulesFile = new JsonObject
+        {
+            ["groups"] = new JsonArray(
+                new JsonObject { ["name"] = "dashboard", ["rules"] = new JsonArray([.. rules]) }
+            ),
+        };
+        await File.WriteAllTextAsync(
+            _folder["rules.json"],
+            rulesFile.ToJsonString(),
+            TestContext.Current.CancellationToken
+        ); // JSON is YAML.
+        var result = await TestProcess.RunAsync(_folder.Path, PromtoolPath, ["check", "rules", "rules.json"]);
+        Assert.True(result.ExitCode == 0, string.Join('\n', [.. result.OutputLines, .. result.ErrorLines]));
+    }
+}

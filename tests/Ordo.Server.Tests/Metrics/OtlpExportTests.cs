@@ -1,0 +1,82 @@
+using System.Collections.Concurrent;
+using System.Net;
+using System.Text;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Ordo.Server.Metrics;
+using Ordo.Server.Tests.Hosting;
+
+namespace Ordo.Server.Tests.Metrics;
+
+public sealed class OtlpExportTests : IAsyncLifetime
+{
+    private const string MetricsExportPath = "/opentelemetry.proto.collector.metrics.v1.MetricsService/Export";
+    private const string TracesExportPath = "/opentelemetry.proto.collector.trace.v1.TraceService/Export";
+
+    private readonly ConcurrentQueue<(string Path, string Text)> _received = [];
+    private readonly int _port = FreePorts.AllocateTcp();
+    private readonly WebApplication _collector;
+
+    public OtlpExportTests()
+    {
+        var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
+        builder
+            .WebHost.UseKestrelCore()
+            .ConfigureKestrel(kestrel =>
+                kestrel.Listen(IPAddress.Loopback, _port, listen => listen.Protocols = HttpProtocols.Http2)
+            );
+        _collector = builder.Build();
+        _collector.Run(HandleExportAsync);
+    }
+
+    public async ValueTask InitializeAsync() => await _collector.StartAsync(TestContext.Current.CancellationToken);
+
+    public ValueTask DisposeAsync() => _collector.DisposeAsync();
+
+    [Fact]
+    public async Task Exports_metrics_and_request_traces_to_the_collector()
+    {
+        await using var cluster = new TestCluster(1)
+        {
+            ConfigureOptions = options => options with { OtlpEndpoint = $"http://127.0.0.1:{_port}" },
+        };
+        await using (TraceExporter.Start(cluster.GetOptions(1)))
+        {
+            await cluster.StartAsync(1);
+            await cluster.CreateClient(1).PostAsync("/v1/sequences/told/next");
+            await cluster.StopAsync(1); // The last figures are sent then.
+        }
+
+        var address = $"127.0.0.1:{cluster.Members[0].ApiPort}";
+        await WaitForExportAsync(MetricsExportPath, "ordo.flush.duration", address);
+        await WaitForExportAsync(TracesExportPath, "ordo.flush", "POST /v1/sequences/{name}/next", address);
+    }
+
+    private Task WaitForExportAsync(string path, params string[] substrings) =>
+        Eventually.TrueAsync(
+            () => $"{path} with {string.Join(", ", substrings)} among {_received.Count} messages",
+            () =>
+                Task.FromResult(
+                    _received.Any(message =>
+                        message.Path == path
+                        && substrings.All(substring => message.Text.Contains(substring, StringComparison.Ordinal))
+                    )
+                )
+        );
+
+    /// <summary>
+    /// Takes any call of gRPC, whose texts stand in it as they are, and answers with an empty message.
+    /// </summary>
+    private async Task HandleExportAsync(HttpContext context)
+    {
+        using var body = new MemoryStream();
+        await context.Request.Body.CopyToAsync(body);
+        _received.Enqueue((context.Request.Path, Encoding.Latin1.GetString(body.ToArray())));
+        context.Response.ContentType = "application/grpc";
+        context.Response.DeclareTrailer("grpc-status");
+        await context.Response.Body.WriteAsync(new byte[5]);
+        context.Response.AppendTrailer("grpc-status", "0");
+    }
+}

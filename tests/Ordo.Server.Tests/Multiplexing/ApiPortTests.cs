@@ -1,0 +1,89 @@
+using System.Net;
+using System.Text.Json.Nodes;
+using Ordo.Server.Tests.Hosting;
+
+namespace Ordo.Server.Tests.Multiplexing;
+
+/// <summary>The API port of members, several of them in one process.</summary>
+public sealed class ApiPortTests
+{
+    [Fact]
+    public async Task Members_in_one_process_serve_HTTP_1_and_HTTP_2_concurrently()
+    {
+        await using var cluster = new TestCluster(3);
+        await Task.WhenAll(cluster.StartAsync(1), cluster.StartAsync(2), cluster.StartAsync(3));
+        var ids = await Task.WhenAll(
+            from member in cluster.Members
+            from version in new[] { HttpVersion.Version11, HttpVersion.Version20 }
+            from i in Enumerable.Range(0, 5)
+            select NextAsync(member.ApiPort, version)
+        );
+        Assert.Equal(Enumerable.Range(1, 30), ids.Order());
+    }
+
+    [Fact]
+    public async Task Member_restarts_on_its_port_while_clients_stay_connected()
+    {
+        await using var cluster = new TestCluster(1);
+        var port = cluster.Members[0].ApiPort;
+        using var http1Client = CreateClient(port, HttpVersion.Version11);
+        using var http2Client = CreateClient(port, HttpVersion.Version20);
+        for (var restart = 0; restart < 3; restart++)
+        {
+            await cluster.StartAsync(1);
+            using var idleConnection = await RawTcpConnection.ConnectAsync(new IPEndPoint(IPAddress.Loopback, port));
+            Assert.Equal((2 * restart) + 1, await NextAsync(http1Client));
+            Assert.Equal((2 * restart) + 2, await NextAsync(http2Client));
+            await cluster.StopAsync(1);
+        }
+    }
+
+    [Fact]
+    public async Task Metrics_count_rejections_under_a_limit_shared_by_both_protocols()
+    {
+        await using var cluster = new TestCluster(1)
+        {
+            ConfigureOptions = options => options with { MaxConnections = 2 },
+        };
+        await cluster.StartAsync(1);
+        var port = cluster.Members[0].ApiPort;
+        using var http1Client = CreateClient(port, HttpVersion.Version11);
+        using var http2Client = CreateClient(port, HttpVersion.Version20);
+        await NextAsync(http1Client);
+        await NextAsync(http2Client);
+        using (var third = await RawTcpConnection.ConnectAsync(new IPEndPoint(IPAddress.Loopback, port)))
+        {
+            await third.AssertClosedAsync();
+        }
+
+        var metrics = await http2Client.GetStringAsync("/metrics", TestContext.Current.CancellationToken);
+        Assert.Contains("\nordo_connections_refused_total 1\n", metrics, StringComparison.Ordinal);
+        Assert.Contains("\nordo_connections_silent_total 0\n", metrics, StringComparison.Ordinal);
+    }
+
+    private static HttpClient CreateClient(int port, Version version) =>
+        new()
+        {
+            BaseAddress = new Uri($"http://{IPAddress.Loopback}:{port}"),
+            DefaultRequestVersion = version,
+            DefaultVersionPolicy = HttpVersionPolicy.RequestVersionExact,
+        };
+
+    private static async Task<int> NextAsync(int port, Version version)
+    {
+        using var client = CreateClient(port, version);
+        return await NextAsync(client);
+    }
+
+    private static async Task<int> NextAsync(HttpClient client)
+    {
+        using var response = await client.PostAsync(
+            "/v1/sequences/a/next",
+            null,
+            TestContext.Current.CancellationToken
+        );
+        var text = await response.Content.ReadAsStringAsync(TestContext.Current.CancellationToken);
+        Assert.True(response.IsSuccessStatusCode, text);
+        return (int)JsonNode.Parse(text)!["first"]!;
+    }
+}

@@ -1,0 +1,168 @@
+using System.Collections.Concurrent;
+using System.Net;
+using System.Net.Sockets;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Server.Kestrel.Https;
+using Microsoft.Extensions.Logging;
+using Ordo.Server.Multiplexing;
+
+namespace Ordo.Server.Tests.Multiplexing;
+
+/// <summary>
+/// A server on a shared port that answers every request with the protocol it came in, and whose clock stands still.
+/// </summary>
+internal sealed class MultiProtocolPortHarness : ILoggerProvider, ILogger, IAsyncDisposable
+{
+    private readonly ConcurrentQueue<string> _loggedErrors = new();
+    private readonly WebApplication _app;
+
+    private MultiProtocolPortHarness(
+        IPAddress address,
+        int maxConnections,
+        int maxPending,
+        TlsHandshakeCallbackOptions? tls
+    )
+    {
+        Address = new IPEndPoint(address, FreePorts.AllocateTcp());
+        var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
+        builder.Logging.AddProvider(this);
+        var loggerFactory = new LoggerFactory([this]);
+        Limiter = new ConnectionLimiter(
+            "API",
+            () => maxConnections,
+            "",
+            loggerFactory.CreateLogger<ConnectionLimiter>(),
+            TimeProvider.System
+        );
+        PendingLimiter = new ConnectionLimiter(
+            "API",
+            () => maxPending,
+            "",
+            loggerFactory.CreateLogger<ConnectionLimiter>(),
+            TimeProvider.System,
+            "silent connections"
+        );
+        Port = new MultiProtocolPort(Limiter, PendingLimiter, Clock);
+        builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => Port.Listen(kestrel, Address, tls));
+        MultiProtocolPort.AddServices(builder.Services);
+        _app = builder.Build();
+        _app.Run(HandleRequestAsync);
+    }
+
+    public IPEndPoint Address { get; }
+
+    public ManualTimeProvider Clock { get; } = new();
+
+    public ConnectionLimiter Limiter { get; }
+
+    public ConnectionLimiter PendingLimiter { get; }
+
+    public MultiProtocolPort Port { get; }
+
+    /// <summary>What the server logged as an error.</summary>
+    public IEnumerable<string> LoggedErrors => _loggedErrors;
+
+    public static Task<MultiProtocolPortHarness> StartAsync(
+        int maxConnections = 100,
+        int maxPending = 100,
+        TlsHandshakeCallbackOptions? tls = null
+    ) => StartAsync(IPAddress.Loopback, maxConnections, maxPending, tls);
+
+    public static Task<MultiProtocolPortHarness> StartAsync(
+        IPAddress address,
+        int maxConnections = 100,
+        int maxPending = 100,
+        TlsHandshakeCallbackOptions? tls = null
+    ) =>
+        TestSetup.RetryAsync(async () =>
+        {
+            var harness = new MultiProtocolPortHarness(address, maxConnections, maxPending, tls);
+            try
+            {
+                await harness._app.StartAsync(TestContext.Current.CancellationToken);
+                return harness;
+            }
+            catch (IOException failure) when (failure.InnerException is AddressInUseException)
+            {
+                await harness.DisposeAsync();
+                throw new TestSetupException(failure.Message, failure);
+            }
+        });
+
+    /// <summary>Completes when the port takes no more connections.</summary>
+    public async Task WaitUntilConnectionRefusedAsync()
+    {
+        while (true)
+        {
+            try
+            {
+                using var connection = await ConnectAsync();
+            }
+            catch (SocketException)
+            {
+                return;
+            }
+        }
+    }
+
+    public Task StopAsync() => _app.StopAsync(TestContext.Current.CancellationToken);
+
+    public Task<RawTcpConnection> ConnectAsync() => RawTcpConnection.ConnectAsync(ConnectEndPoint);
+
+    /// <summary>A client that speaks one protocol, with connections of its own.</summary>
+    public HttpClient CreateClient(Version version) =>
+        new()
+        {
+            BaseAddress = new Uri($"http://{ConnectEndPoint}"),
+            DefaultRequestVersion = version,
+            DefaultVersionPolicy = HttpVersionPolicy.RequestVersionExact,
+        };
+
+    public ILogger CreateLogger(string categoryName) => this;
+
+    public IDisposable? BeginScope<TState>(TState state)
+        where TState : notnull => null;
+
+    public bool IsEnabled(LogLevel logLevel) => logLevel >= LogLevel.Error;
+
+    public void Log<TState>(
+        LogLevel logLevel,
+        EventId eventId,
+        TState state,
+        Exception? exception,
+        Func<TState, Exception?, string> formatter
+    )
+    {
+        if (IsEnabled(logLevel))
+        {
+            _loggedErrors.Enqueue($"{formatter(state, exception)} {exception}");
+        }
+    }
+
+    public void Dispose()
+    {
+        // A logger provider is disposed of by the server, and holds nothing.
+    }
+
+    public ValueTask DisposeAsync() => _app.DisposeAsync();
+
+    /// <summary>The address as a client dials it.</summary>
+    private IPEndPoint ConnectEndPoint =>
+        new(
+            Address.Address.Equals(IPAddress.Any) ? IPAddress.Loopback
+                : Address.Address.Equals(IPAddress.IPv6Any) ? IPAddress.IPv6Loopback
+                : Address.Address,
+            Address.Port
+        );
+
+    /// <summary>Answers with the protocol; what is posted is sent back piece by piece.</summary>
+    private static async Task HandleRequestAsync(HttpContext context)
+    {
+        await context.Response.WriteAsync(context.Request.Protocol);
+        await context.Response.Body.FlushAsync();
+        await context.Request.Body.CopyToAsync(context.Response.Body);
+    }
+}

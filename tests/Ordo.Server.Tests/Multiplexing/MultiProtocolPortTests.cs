@@ -1,0 +1,261 @@
+using System.Net;
+using System.Net.Sockets;
+using Ordo.Server.Multiplexing;
+
+namespace Ordo.Server.Tests.Multiplexing;
+
+/// <summary>HTTP/1.1 and HTTP/2 with prior knowledge on one port, over sockets.</summary>
+public sealed class MultiProtocolPortTests
+{
+    private const string Http1Request = "GET / HTTP/1.1\r\nHost: x\r\n\r\n";
+    private const string OkStatusLine = "HTTP/1.1 200 OK\r\n";
+
+    [Fact]
+    public async Task Serves_both_protocols_concurrently()
+    {
+        await using var server = await MultiProtocolPortHarness.StartAsync();
+        using var http1Client = server.CreateClient(HttpVersion.Version11);
+        using var http2Client = server.CreateClient(HttpVersion.Version20);
+        var responses = await Task.WhenAll(
+            Enumerable
+                .Range(0, 40)
+                .Select(i =>
+                    (i % 2 == 0 ? http1Client : http2Client).GetStringAsync("/", TestContext.Current.CancellationToken)
+                )
+        );
+        Assert.Equal(Enumerable.Range(0, 40).Select(i => i % 2 == 0 ? "HTTP/1.1" : "HTTP/2"), responses);
+        Assert.Empty(server.LoggedErrors);
+    }
+
+    [Fact]
+    public async Task Listens_on_IPv4_and_IPv6_loopback_and_wildcard_addresses()
+    {
+        foreach (var address in new[] { IPAddress.Loopback, IPAddress.Any, IPAddress.IPv6Loopback, IPAddress.IPv6Any })
+        {
+            if (address.AddressFamily is AddressFamily.InterNetwork || Socket.OSSupportsIPv6)
+            {
+                await using var server = await MultiProtocolPortHarness.StartAsync(address);
+                await AssertServesBothProtocolsAsync(server);
+            }
+        }
+    }
+
+    [Fact]
+    public async Task Detects_the_protocol_when_bytes_arrive_one_at_a_time()
+    {
+        await using var server = await MultiProtocolPortHarness.StartAsync();
+        using var http1Connection = await server.ConnectAsync();
+        await http1Connection.SendByteByByteAsync(Http1Request);
+        Assert.Equal(OkStatusLine, await http1Connection.ReceiveAsync(OkStatusLine.Length));
+        using var http2Connection = await server.ConnectAsync();
+        await http2Connection.SendByteByByteAsync(RawTcpConnection.Http2Preface + RawTcpConnection.EmptySettingsFrame);
+        Assert.Equal('\u0004', (await http2Connection.ReceiveAsync(9))[3]);
+    }
+
+    /// <summary>The first is what nginx makes of <c>curl -X POST</c>, unless it is told otherwise.</summary>
+    [Theory]
+    [InlineData("POST /next HTTP/1.0\r\nHost: x\r\nConnection: close\r\n\r\n", "200 OK")]
+    [InlineData("PUT /next HTTP/1.0\r\n\r\n", "200 OK")]
+    [InlineData("GET /next HTTP/1.0\r\n\r\n", "200 OK")]
+    [InlineData("POST /next HTTP/1.0\r\ncontent-length: 2\r\n\r\n{}", "200 OK")]
+    [InlineData("POST /next HTTP/1.0\r\n\r\n{}", "400 Bad Request")] // A body without an end.
+    public async Task HTTP_1_0_request_without_a_body_needs_no_content_length(string request, string status)
+    {
+        await using var server = await MultiProtocolPortHarness.StartAsync();
+        using var connection = await server.ConnectAsync();
+        await connection.SendAsync(request);
+        var expected = $"HTTP/1.1 {status}\r\n";
+        Assert.Equal(expected, await connection.ReceiveAsync(expected.Length));
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("P")]
+    [InlineData("PRI * HTTP/2.0\r\n\r\nSM\r\n\r")]
+    public async Task Closes_and_counts_a_connection_that_stalls_for_10_seconds(string prefix)
+    {
+        await using var server = await MultiProtocolPortHarness.StartAsync();
+        using var connection = await server.ConnectAsync();
+        await connection.SendAsync(prefix);
+        var timer = await server.Clock.WaitForNextTimerAsync();
+        Assert.Equal(TimeSpan.FromSeconds(10), timer.DueTime);
+        timer.Fire();
+        await connection.AssertClosedAsync();
+        Assert.Equal((1L, 0L), (server.Port.TimedOutCount, server.PendingLimiter.RejectedCount));
+        await AssertServesBothProtocolsAsync(server);
+        Assert.Empty(server.LoggedErrors);
+    }
+
+    [Theory]
+    [InlineData("garbage\0\u0001\u0002\r\n\r\n")]
+    [InlineData("PRI * HTTP/1.1\r\nHost: x\r\n\r\n")]
+    [InlineData("\u0016\u0003\u0001\u0002\0\u0001\0\r\n\r\n")]
+    public async Task Unrecognized_bytes_get_an_HTTP_1_client_error(string bytes)
+    {
+        await using var server = await MultiProtocolPortHarness.StartAsync();
+        using var connection = await server.ConnectAsync();
+        await connection.SendAsync(bytes);
+        Assert.StartsWith("HTTP/1.1 4", await connection.ReceiveAsync(10), StringComparison.Ordinal);
+        await AssertServesBothProtocolsAsync(server);
+    }
+
+    [Fact]
+    public async Task Garbage_after_the_preface_does_not_affect_other_connections()
+    {
+        await using var server = await MultiProtocolPortHarness.StartAsync();
+        using var connection = await server.ConnectAsync();
+        await connection.SendAsync(RawTcpConnection.Http2Preface + new string('x', 64));
+        Assert.NotEmpty(await connection.ReceiveAsync(1));
+        await AssertServesBothProtocolsAsync(server);
+        Assert.Empty(server.LoggedErrors);
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("PRI * HTT")]
+    public async Task Closes_immediately_when_the_client_closes_before_protocol_detection(string prefix)
+    {
+        await using var server = await MultiProtocolPortHarness.StartAsync();
+        using var connection = await server.ConnectAsync();
+        await connection.SendAsync(prefix);
+        connection.ShutdownSend();
+        await connection.AssertClosedAsync();
+        Assert.Equal(0, server.Port.TimedOutCount);
+    }
+
+    [Fact]
+    public async Task Reset_before_the_first_byte_releases_the_pending_slot()
+    {
+        await using var server = await MultiProtocolPortHarness.StartAsync(maxPending: 1);
+        for (var i = 0; i < 3; i++)
+        {
+            using var connection = await server.ConnectAsync();
+            var timer = await server.Clock.WaitForNextTimerAsync();
+            connection.Reset();
+            await timer.Disposed;
+        }
+
+        Assert.Equal(0, server.Port.TimedOutCount);
+        Assert.Empty(server.LoggedErrors);
+    }
+
+    [Fact]
+    public async Task Closes_and_counts_connections_over_the_pending_limit()
+    {
+        await using var server = await MultiProtocolPortHarness.StartAsync(maxPending: 2);
+        using var first = await server.ConnectAsync();
+        using var second = await server.ConnectAsync();
+        var timers = new[] { await server.Clock.WaitForNextTimerAsync(), await server.Clock.WaitForNextTimerAsync() };
+        using var third = await server.ConnectAsync();
+        await third.AssertClosedAsync();
+        Assert.Equal((1L, 0L), (server.PendingLimiter.RejectedCount, server.Limiter.RejectedCount));
+        await first.SendAsync(Http1Request);
+        Assert.Equal(OkStatusLine, await first.ReceiveAsync(OkStatusLine.Length));
+        await Task.WhenAny(timers.Select(timer => timer.Disposed));
+        using var fourth = await server.ConnectAsync();
+        await fourth.SendAsync(Http1Request);
+        Assert.Equal(OkStatusLine, await fourth.ReceiveAsync(OkStatusLine.Length));
+    }
+
+    [Fact]
+    public async Task Connection_limit_is_shared_by_both_protocols()
+    {
+        await using var server = await MultiProtocolPortHarness.StartAsync(maxConnections: 2);
+        using var http1Client = server.CreateClient(HttpVersion.Version11);
+        using var http2Client = server.CreateClient(HttpVersion.Version20);
+        await http1Client.GetStringAsync("/", TestContext.Current.CancellationToken);
+        await http2Client.GetStringAsync("/", TestContext.Current.CancellationToken);
+        using var third = await server.ConnectAsync();
+        await third.AssertClosedAsync();
+        Assert.Equal(1, server.Limiter.RejectedCount);
+        Assert.Equal("HTTP/2", await http2Client.GetStringAsync("/", TestContext.Current.CancellationToken));
+    }
+
+    [Fact]
+    public async Task Stop_closes_pending_connections_and_frees_the_port()
+    {
+        var unobserved = new List<string>();
+        void OnUnobservedException(object? sender, UnobservedTaskExceptionEventArgs args) =>
+            unobserved.Add($"{args.Exception}");
+        TaskScheduler.UnobservedTaskException += OnUnobservedException;
+        await using (var server = await MultiProtocolPortHarness.StartAsync())
+        {
+            using var idleConnection = await server.ConnectAsync();
+            using var partialConnection = await server.ConnectAsync();
+            await partialConnection.SendAsync(RawTcpConnection.Http2Preface[..5]);
+            var timers = new[]
+            {
+                await server.Clock.WaitForNextTimerAsync(),
+                await server.Clock.WaitForNextTimerAsync(),
+            };
+            await server.StopAsync();
+            using var listener = new TcpListener(server.Address);
+            listener.Start();
+            await Task.WhenAll(timers.Select(timer => timer.Disposed));
+            await idleConnection.AssertClosedAsync();
+            Assert.Equal(0, server.Port.TimedOutCount);
+            Assert.Empty(server.LoggedErrors);
+        }
+
+        GC.Collect();
+        GC.WaitForPendingFinalizers();
+        TaskScheduler.UnobservedTaskException -= OnUnobservedException;
+        Assert.DoesNotContain(unobserved, failure =>
+            failure.Contains(typeof(MultiProtocolPort).Namespace!, StringComparison.Ordinal)
+        );
+    }
+
+    [Fact]
+    public async Task Stop_waits_for_active_HTTP_2_requests()
+    {
+        await using var server = await MultiProtocolPortHarness.StartAsync();
+        using var client = server.CreateClient(HttpVersion.Version20);
+        var bodyGate = new TaskCompletionSource();
+        using var content = new GatedContent(bodyGate.Task);
+        using var request = new HttpRequestMessage(HttpMethod.Post, "/")
+        {
+            Content = content,
+            Version = HttpVersion.Version20,
+            VersionPolicy = HttpVersionPolicy.RequestVersionExact,
+        };
+        using var response = await client.SendAsync(
+            request,
+            HttpCompletionOption.ResponseHeadersRead,
+            TestContext.Current.CancellationToken
+        );
+        var stopTask = server.StopAsync();
+        await server.WaitUntilConnectionRefusedAsync();
+        Assert.False(stopTask.IsCompleted);
+        bodyGate.SetResult();
+        Assert.Equal("HTTP/2rest", await response.Content.ReadAsStringAsync(TestContext.Current.CancellationToken));
+        await stopTask;
+        using var listener = new TcpListener(server.Address);
+        listener.Start();
+        Assert.Empty(server.LoggedErrors);
+    }
+
+    private static async Task AssertServesBothProtocolsAsync(MultiProtocolPortHarness server)
+    {
+        using var http1Client = server.CreateClient(HttpVersion.Version11);
+        using var http2Client = server.CreateClient(HttpVersion.Version20);
+        Assert.Equal("HTTP/1.1", await http1Client.GetStringAsync("/", TestContext.Current.CancellationToken));
+        Assert.Equal("HTTP/2", await http2Client.GetStringAsync("/", TestContext.Current.CancellationToken));
+    }
+
+    /// <summary>A body that ends when a test says so.</summary>
+    private sealed class GatedContent(Task gate) : HttpContent
+    {
+        protected override async Task SerializeToStreamAsync(Stream stream, TransportContext? context)
+        {
+            await stream.FlushAsync();
+            await gate;
+            await stream.WriteAsync("rest"u8.ToArray());
+        }
+
+        protected override bool TryComputeLength(out long length)
+        {
+            length = 0;
+            return false;
+        }
+    }
+}

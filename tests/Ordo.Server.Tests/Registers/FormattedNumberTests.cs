@@ -1,0 +1,114 @@
+using Ordo.Client;
+using Ordo.Server.Tests.Topics;
+
+namespace Ordo.Server.Tests.Registers;
+
+/// <summary>
+/// What the client library says of numbers with a format holds inside of a program and over gRPC alike.
+/// </summary>
+public sealed class FormattedNumberTests(ClientsFixture clients) : IClassFixture<ClientsFixture>
+{
+    private static readonly DateOnly LastDayOfYear = new(2026, 12, 31);
+
+    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Issues_formatted_numbers_once_per_idempotency_key(bool remote)
+    {
+        var invoices = await CreateRegisterAsync(remote, "keys");
+        var first = await invoices.NextAsync(LastDayOfYear, "order-1", cancellationToken: Cancellation);
+        Assert.Equal(
+            ("INV-2026-01236", LastDayOfYear, 1236),
+            (first.FormattedNumbers.Single(), first.DocumentDate, first.First)
+        );
+        var retry = await invoices.NextAsync(LastDayOfYear.AddDays(1), "order-1", cancellationToken: Cancellation);
+        Assert.Equal(first with { IsReplayed = true }, retry);
+        Assert.Equal(retry, await invoices.GetByIdempotencyKeyAsync("order-1", cancellationToken: Cancellation));
+        Assert.Equal(
+            ["INV-2027-00001", "INV-2027-00002"],
+            (
+                await invoices.NextAsync(LastDayOfYear.AddDays(1), count: 2, cancellationToken: Cancellation)
+            ).FormattedNumbers
+        );
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Rejects_the_idempotency_key_of_a_voided_number(bool remote)
+    {
+        var invoices = await CreateRegisterAsync(remote, "voids");
+        var number = (
+            await invoices.NextAsync(LastDayOfYear, "order-1", cancellationToken: Cancellation)
+        ).FormattedNumbers[0];
+        await invoices.VoidNumberAsync(number, "paid elsewhere", Cancellation);
+        Assert.Equal(
+            OrdoErrorCode.NumberVoided,
+            await GetRejectionCodeAsync(() => invoices.VoidNumberAsync(number, "paid elsewhere", Cancellation))
+        );
+        Assert.Equal(
+            OrdoErrorCode.NumberVoided,
+            await GetRejectionCodeAsync(() =>
+                invoices.NextAsync(LastDayOfYear, "order-1", cancellationToken: Cancellation).AsTask()
+            )
+        );
+        Assert.Equal(
+            OrdoErrorCode.NumberVoided,
+            await GetRejectionCodeAsync(() =>
+                invoices.GetByIdempotencyKeyAsync("order-1", cancellationToken: Cancellation)
+            )
+        );
+        Assert.Equal(
+            OrdoErrorCode.NumberNotFound,
+            await GetRejectionCodeAsync(() => invoices.VoidNumberAsync("INV-2026-09999", "x", Cancellation))
+        );
+        Assert.Equal(
+            OrdoErrorCode.InvalidRequest,
+            await GetRejectionCodeAsync(() => invoices.VoidNumberAsync(number, "", Cancellation))
+        );
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Rejects_invalid_formats_dates_and_counts(bool remote)
+    {
+        var invoices = await CreateRegisterAsync(remote, "refusals");
+        Assert.Equal(
+            OrdoErrorCode.InvalidRequest,
+            await GetRejectionCodeAsync(() => invoices.CreateAsync(new NumberFormat("INV"), Cancellation))
+        );
+        Assert.Equal(
+            OrdoErrorCode.ConfigurationMismatch,
+            await GetRejectionCodeAsync(() => invoices.CreateAsync(new NumberFormat("INV-{id}"), Cancellation))
+        );
+        Assert.Equal(
+            OrdoErrorCode.InvalidRequest,
+            await GetRejectionCodeAsync(() => invoices.NextAsync(cancellationToken: Cancellation).AsTask())
+        );
+        await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() =>
+            invoices.NextAsync(new DateOnly(1999, 12, 31), cancellationToken: Cancellation).AsTask()
+        );
+        await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() =>
+            invoices.NextAsync(LastDayOfYear, count: 1001, cancellationToken: Cancellation).AsTask()
+        );
+    }
+
+    private async Task<ISequence> CreateRegisterAsync(bool remote, string name)
+    {
+        var invoices = clients.GetClient(remote).GetSequence($"{name}-{remote}");
+        await invoices.CreateAsync(
+            new NumberFormat("INV-{yyyy}-{id:00000}", NumberPeriod.Year)
+            {
+                PeriodStartIds = new Dictionary<string, long> { ["2026"] = 1236 },
+            },
+            Cancellation
+        );
+        return invoices;
+    }
+
+    private static async Task<OrdoErrorCode> GetRejectionCodeAsync(Func<Task> call) =>
+        (await Assert.ThrowsAsync<OrdoRejectedException>(call)).ErrorCode;
+}

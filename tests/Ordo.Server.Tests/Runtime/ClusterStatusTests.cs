@@ -1,0 +1,74 @@
+using System.Net;
+using Ordo.Primitives;
+using Ordo.Raft;
+using Ordo.Replication;
+using Ordo.Server.Runtime;
+
+namespace Ordo.Server.Tests.Runtime;
+
+/// <summary>What a member says of the others.</summary>
+public sealed class ClusterStatusTests
+{
+    private static readonly MemberId Member1 = new(1);
+    private static readonly MemberId Member2 = new(2);
+
+    [Fact]
+    public void Reports_the_known_leader_before_its_status_arrives() =>
+        Assert.Equal(["follower", "leader", "unreachable"], GetRoles(leader: Member2, peerStatuses: []));
+
+    [Fact]
+    public void Reports_a_former_leader_as_follower_despite_its_stale_status() =>
+        Assert.Equal(
+            ["follower", "follower", "unreachable"],
+            GetRoles(
+                MemberId.None,
+                new()
+                {
+                    [Member2] = (
+                        new MemberStatus(ConsensusRole.Leader, new LogIndex(7), default, default, default),
+                        new Instant(2)
+                    ),
+                }
+            )
+        );
+
+    private static IEnumerable<string> GetRoles(
+        MemberId leader,
+        Dictionary<MemberId, (MemberStatus, Instant)> peerStatuses
+    )
+    {
+        var localInfo = new LocalMemberInfo
+        {
+            Self = Member1,
+            Term = new Term(3),
+            Role = ConsensusRole.Follower,
+            Leader = leader,
+            LastIndex = default,
+            FlushedIndex = default,
+            CommitIndex = default,
+            AppliedIndex = default,
+            Position = 0,
+            Hash = default,
+            PendingCommandCount = 0,
+            SequenceCount = 0,
+            RegisteredNumberCount = 0,
+            IdempotencyKeyCount = 0,
+            TopicCount = 0,
+            TopicBytes = 0,
+            IssuedIdCount = 0,
+            HasFreeSpace = true,
+            PeerStatuses = peerStatuses,
+            Configuration = ClusterConfiguration.CreateInitial(
+                Guid.NewGuid(),
+                Enumerable.Range(1, 3).ToDictionary(id => new MemberId(id), _ => Guid.NewGuid())
+            ),
+        };
+        var configured = Enumerable
+            .Range(1, 3)
+            .Select(id => new ConfiguredMember(id, new DnsEndPoint("x", id), $"x:{id}"))
+            .ToList();
+        return ClusterStatus
+            .Create(localInfo.Configuration, configured, _ => null, localInfo, unreachableBefore: new Instant(1))
+            .Members.Select(member => member.Role);
+    }
+}

@@ -1,0 +1,86 @@
+using Ordo.Raft;
+using Ordo.Replication;
+using Ordo.Server.Runtime;
+using Ordo.Storage;
+
+namespace Ordo.Server.Tests.Runtime;
+
+/// <summary>The order of work on a member's log, step by step.</summary>
+public sealed class LogWorkerTests
+{
+    private readonly MemoryDisk _disk = new();
+    private readonly MemberInputRecorder _inputs = new();
+    private readonly MemberStorage _storage;
+    private readonly LogWorker _worker;
+
+    public LogWorkerTests()
+    {
+        _storage = TestStorage.Open(_disk);
+        _worker = new LogWorker(_storage, _inputs.Record);
+    }
+
+    [Fact]
+    public async Task Reports_a_record_as_persisted_only_after_the_flush()
+    {
+        _worker.AddJob(new LogJob(TestStorage.CreateRecord(1), default));
+        Assert.Equal(LogWorkerAction.Flush, _worker.Step());
+        Assert.Empty(_inputs.Drain());
+        _worker.Flush();
+        Assert.Equal(
+            new PersistedInput(1, RecordNumber: 2, HasFreeSpace: true),
+            await _inputs.ExpectNextAsync<PersistedInput>()
+        );
+    }
+
+    [Fact]
+    public void Seals_the_last_record_after_an_idle_period()
+    {
+        _worker.AddJob(new LogJob(TestStorage.CreateRecord(1), default));
+        _worker.Step();
+        _worker.Flush();
+        Assert.NotEqual(Timeout.InfiniteTimeSpan, StepUntilIdle());
+        var recordCount = CountRecords();
+        Assert.Equal(LogWorkerAction.Wait, _worker.Step());
+        Assert.Equal(Timeout.InfiniteTimeSpan, _worker.WaitTime);
+        Assert.Equal(recordCount + 1, CountRecords());
+    }
+
+    [Fact]
+    public void Snapshot_frees_space_for_a_blocked_record()
+    {
+        var last = TestStorage.FillSegments(_storage, 2);
+        _disk.CapacityBytes = 0;
+        _worker.AddJob(new LogJob(TestStorage.CreateRecord(++last), default));
+        while (_worker.Step() == LogWorkerAction.Flush)
+        {
+            _worker.Flush();
+            _worker.AddJob(new LogJob(TestStorage.CreateRecord(++last), default));
+        }
+
+        Assert.True(_worker.IsBlocked);
+        Assert.Contains(new FreeSpaceInput(HasFreeSpace: false), _inputs.Drain());
+        Assert.Equal(LogWorkerAction.Wait, _worker.Step());
+
+        _worker.AddJob(new LogJob(Record: null, new LogIndex(last - 1)));
+        Assert.Equal(LogWorkerAction.Continue, _worker.Step());
+        Assert.Equal(LogWorkerAction.Flush, _worker.Step());
+        Assert.Equal(last, _worker.Flush().Batch.PersistId);
+        Assert.False(_worker.IsBlocked);
+    }
+
+    [Fact]
+    public void Second_record_before_a_flush_violates_an_invariant()
+    {
+        _worker.AddJob(new LogJob(TestStorage.CreateRecord(1), default));
+        Assert.Throws<MemberInvariantException>(() => _worker.AddJob(new LogJob(TestStorage.CreateRecord(2), default)));
+    }
+
+    private TimeSpan StepUntilIdle()
+    {
+        while (_worker.Step() != LogWorkerAction.Wait) { }
+
+        return _worker.WaitTime;
+    }
+
+    private int CountRecords() => LogDump.Read(_disk).OfType<RecordItem>().Count();
+}

@@ -1,0 +1,41 @@
+using System.Threading.Channels;
+using Ordo.Replication;
+using Ordo.Server.Runtime;
+
+namespace Ordo.Server.Tests.Runtime;
+
+/// <summary>What a part of the shell tells the loop, without the parts of snapshots that it takes on the way.</summary>
+internal sealed class MemberInputRecorder
+{
+    /// <summary>How long a test waits for what must come: far longer than it takes.</summary>
+    public static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(30);
+
+    private readonly Channel<MemberInput> _inputs = Channel.CreateUnbounded<MemberInput>();
+
+    public void Record(MemberInput input)
+    {
+        if (input is not SnapshotPartWrittenInput)
+        {
+            _inputs.Writer.TryWrite(input);
+        }
+    }
+
+    /// <summary>The next thing that is told; it must be of this kind.</summary>
+    public async Task<T> ExpectNextAsync<T>()
+        where T : MemberInput =>
+        Assert.IsType<T>(
+            await _inputs.Reader.ReadAsync().AsTask().WaitAsync(DefaultTimeout, TestContext.Current.CancellationToken)
+        );
+
+    /// <summary>Everything that was told and not taken yet.</summary>
+    public IReadOnlyList<MemberInput> Drain()
+    {
+        List<MemberInput> remaining = [];
+        while (_inputs.Reader.TryRead(out var input))
+        {
+            remaining.Add(input);
+        }
+
+        return remaining;
+    }
+}

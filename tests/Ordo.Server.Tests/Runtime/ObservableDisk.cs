@@ -1,0 +1,61 @@
+using Ordo.Server.Runtime;
+using Ordo.Storage;
+
+namespace Ordo.Server.Tests.Runtime;
+
+/// <summary>A disk in memory that tells what is about to be done to it; whoever is told may hold it up.</summary>
+internal sealed class ObservableDisk(MemoryDisk disk) : IDisk
+{
+    /// <summary>Called before each flush of a file.</summary>
+    public Action? OnFlush { get; set; }
+
+    /// <summary>Called before each look for free space.</summary>
+    public Action? OnFreeSpaceCheck { get; set; }
+
+    public long FreeBytes
+    {
+        get
+        {
+            OnFreeSpaceCheck?.Invoke();
+            return disk.FreeBytes;
+        }
+    }
+
+    public IReadOnlyList<string> ListFiles() => disk.ListFiles();
+
+    public IDiskFile Create(string name) => new ObservableFile(this, disk.Create(name));
+
+    public IDiskFile Open(string name, FileAccess access = FileAccess.ReadWrite) =>
+        new ObservableFile(this, disk.Open(name, access));
+
+    public void Rename(string from, string to) => disk.Rename(from, to);
+
+    public void Delete(string name) => disk.Delete(name);
+
+    public void Quarantine(string name, string folder) => disk.Quarantine(name, folder);
+
+    public void FlushDirectory() => disk.FlushDirectory();
+
+    public IDisposable? TryLock(string name) => disk.TryLock(name);
+
+    private sealed class ObservableFile(ObservableDisk disk, IDiskFile file) : IDiskFile
+    {
+        public long Length => file.Length;
+
+        public int Read(long offset, Span<byte> buffer) => file.Read(offset, buffer);
+
+        public void Write(long offset, ReadOnlySpan<byte> bytes) => file.Write(offset, bytes);
+
+        public void Flush()
+        {
+            disk.OnFlush?.Invoke();
+            file.Flush();
+        }
+
+        public void SetLength(long length) => file.SetLength(length);
+
+        public void DropPageCache(long offset, long length) => file.DropPageCache(offset, length);
+
+        public void Dispose() => file.Dispose();
+    }
+}

@@ -1,0 +1,71 @@
+using Ordo.Primitives;
+using Ordo.Replication;
+using Ordo.Replication.Wire;
+using Ordo.Server.Runtime;
+
+namespace Ordo.Server.Tests.Runtime;
+
+/// <summary>Greetings between members of different versions.</summary>
+public sealed class HandshakeCodecTests
+{
+    private static readonly Handshake SampleHandshake = new(
+        new MemberId(1),
+        new MemberId(2),
+        Guid.NewGuid(),
+        Configuration: null,
+        new IncarnationRecord(7, 9)
+    );
+
+    [Fact]
+    public void Handshake_round_trips_with_the_maximum_feature_level() =>
+        Assert.Equal((SampleHandshake, null), RoundTrip(SampleHandshake));
+
+    [Fact]
+    public void A_handshake_carries_the_bootstrap_fields_but_cannot_claim_to_be_authenticated()
+    {
+        var handshake = SampleHandshake with
+        {
+            Origin = new ClusterOrigin(1_800_000_000_000, IsBootstrapped: true, Guid.NewGuid()),
+            MayBootstrap = true,
+            DiscoveredClusterId = Guid.NewGuid(),
+            IsDiscovering = true,
+            HasLeader = true,
+            IsLogEmpty = true,
+            NameHash = Guid.NewGuid(),
+        };
+        Assert.Equal((handshake, null), RoundTrip(handshake with { IsAuthenticated = true, IsResponse = true }));
+    }
+
+    [Fact]
+    public void Handshake_carries_the_corrupt_directory_flag()
+    {
+        var corrupt = SampleHandshake with { IsCorrupt = true };
+        Assert.Equal((corrupt, null), RoundTrip(corrupt));
+    }
+
+    [Theory]
+    [InlineData(HandshakeCodec.ProtocolVersion - 1)]
+    [InlineData(HandshakeCodec.ProtocolVersion + 1)]
+    public void A_handshake_of_another_version_is_rejected_with_both_versions(byte version)
+    {
+        var payload = EncodePayload(writer => HandshakeCodec.Write(writer, SampleHandshake));
+        payload["ORDO".Length] = version;
+
+        var (handshake, error) = HandshakeCodec.Read(payload);
+
+        Assert.Null(handshake);
+        Assert.Matches($"version {version} .* version {HandshakeCodec.ProtocolVersion}", error);
+    }
+
+    private static (Handshake? Handshake, string? Error) RoundTrip(Handshake handshake) =>
+        HandshakeCodec.Read(EncodePayload(writer => HandshakeCodec.Write(writer, handshake)));
+
+    private static byte[] EncodePayload(Action<ByteWriter> write)
+    {
+        var writer = new ByteWriter();
+        write(writer);
+        var received = new System.Buffers.ReadOnlySequence<byte>(writer.ToArray());
+        Assert.Equal(FrameReadStatus.Complete, FrameCodec.TryRead(ref received, out var payload));
+        return payload;
+    }
+}

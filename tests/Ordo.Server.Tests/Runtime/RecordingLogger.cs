@@ -1,0 +1,61 @@
+using System.Threading.Channels;
+using Microsoft.Extensions.Logging;
+using Ordo.Server.Runtime;
+
+namespace Ordo.Server.Tests.Runtime;
+
+/// <summary>Keeps what is logged, for tests to look at and to wait for.</summary>
+internal sealed class RecordingLogger : ILoggerFactory, ILogger
+{
+    private readonly Lock _lock = new();
+    private readonly List<(LogLevel Level, string Text)> _entries = [];
+    private readonly Channel<bool> _entryAdded = Channel.CreateUnbounded<bool>();
+
+    /// <summary>All lines from a level on.</summary>
+    public IReadOnlyList<string> GetMessages(LogLevel minLevel)
+    {
+        lock (_lock)
+        {
+            return [.. _entries.Where(line => line.Level >= minLevel).Select(line => line.Text)];
+        }
+    }
+
+    /// <summary>Waits until a line of a level has some words. For one waiter at a time.</summary>
+    public async Task WaitForAsync(LogLevel minLevel, string text)
+    {
+        while (!GetMessages(minLevel).Any(line => line.Contains(text, StringComparison.Ordinal)))
+        {
+            await _entryAdded
+                .Reader.ReadAsync(TestContext.Current.CancellationToken)
+                .AsTask()
+                .WaitAsync(MemberInputRecorder.DefaultTimeout);
+        }
+    }
+
+    public void Log<TState>(
+        LogLevel logLevel,
+        EventId eventId,
+        TState state,
+        Exception? exception,
+        Func<TState, Exception?, string> formatter
+    )
+    {
+        lock (_lock)
+        {
+            _entries.Add((logLevel, formatter(state, exception)));
+        }
+
+        _entryAdded.Writer.TryWrite(true);
+    }
+
+    public bool IsEnabled(LogLevel logLevel) => true;
+
+    public IDisposable? BeginScope<TState>(TState state)
+        where TState : notnull => null;
+
+    public ILogger CreateLogger(string categoryName) => this;
+
+    public void AddProvider(ILoggerProvider provider) => throw new NotSupportedException();
+
+    public void Dispose() { }
+}

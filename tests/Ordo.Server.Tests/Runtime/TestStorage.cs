@@ -1,0 +1,89 @@
+using Ordo.Primitives;
+using Ordo.Raft;
+using Ordo.Replication;
+using Ordo.Server.Runtime;
+using Ordo.StateMachine;
+using Ordo.Storage;
+
+namespace Ordo.Server.Tests.Runtime;
+
+/// <summary>Logs with small segments on disks in memory, records for them, and snapshots.</summary>
+internal static class TestStorage
+{
+    public const int SegmentBytes = 4096;
+
+    private const int CommandBytes = 700;
+
+    private static readonly StorageIdentity Identity = new(
+        new Guid("11111111-2222-3333-4444-555555555555"),
+        new MemberId(1)
+    );
+
+    public static MemberStorage Open(IDisk disk) =>
+        MemberStorage.Open(
+            disk,
+            Identity,
+            new WalOptions
+            {
+                SegmentBytes = SegmentBytes,
+                MaxPayloadBytes = 1024,
+                ReserveBytes = 256,
+            },
+            random: 0
+        );
+
+    /// <summary>A record with one entry.</summary>
+    public static LogRecord CreateRecord(long index) =>
+        new(
+            new PersistBatch(
+                index,
+                new Term(1),
+                MemberId.None,
+                new LogIndex(index - 1),
+                new Term(index > 1 ? 1 : 0),
+                new[] { new RaftEntry(new LogIndex(index), new Term(1), EntryKind.Command, new byte[CommandBytes]) },
+                default
+            ),
+            Incarnation: 1,
+            MemberMetadata.Empty
+        );
+
+    /// <summary>A snapshot of an empty state, as a leader sends it, in two parts.</summary>
+    public static SnapshotPart[] CreateSnapshotParts(long index)
+    {
+        var snapshotBytes = new List<byte>();
+        new OrdoState().CreateSnapshot().Write(chunk => snapshotBytes.AddRange(chunk));
+        var bytes = snapshotBytes.ToArray();
+        return
+        [
+            .. new[] { ..10, 10.. }.Select(range => new SnapshotPart(
+                new LogIndex(index),
+                new Term(1),
+                range.Start.Value,
+                bytes.Length,
+                bytes[range]
+            )),
+        ];
+    }
+
+    /// <summary>What a turn wants done with a snapshot of the leader.</summary>
+    public static MemberEffects CreateInstallEffects(long index)
+    {
+        var effects = new MemberEffects();
+        effects.SnapshotPartsToWrite.AddRange(CreateSnapshotParts(index));
+        return effects;
+    }
+
+    /// <summary>Writes and flushes records until the log has so many segments; gives the last index.</summary>
+    public static long FillSegments(MemberStorage storage, int segments)
+    {
+        var index = 0L;
+        while (storage.LogSegmentCount < segments)
+        {
+            Assert.True(storage.TryWrite(CreateRecord(++index)));
+            storage.Flush();
+        }
+
+        return index;
+    }
+}

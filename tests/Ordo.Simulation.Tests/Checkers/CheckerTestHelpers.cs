@@ -1,0 +1,57 @@
+using Ordo.Primitives;
+using Ordo.Raft;
+using Ordo.StateMachine;
+
+namespace Ordo.Simulation.Tests.Checkers;
+
+/// <summary>Small pieces that the histories for the checkers are made of.</summary>
+internal static class CheckerTestHelpers
+{
+    public static MemberId Member1 { get; } = new(1);
+
+    public static MemberId Member2 { get; } = new(2);
+
+    public static MemberId Member3 { get; } = new(3);
+
+    public static IReadOnlyList<MemberId> ThreeMembers { get; } = [Member1, Member2, Member3];
+
+    public static RaftEntry CreateEntry(long index, long term, byte content = 0) =>
+        new(new LogIndex(index), new Term(term), EntryKind.Command, new[] { content });
+
+    /// <summary>
+    /// An execution of a command; the result is that of a <c>next</c> from <paramref name="first"/> to
+    /// <paramref name="last"/> unless another is given.
+    /// </summary>
+    public static CommandExecution CreateExecution(
+        ulong position,
+        Command command,
+        long first = 0,
+        long last = 0,
+        CommandResult? result = null,
+        ulong commandNumber = 0,
+        SessionRequestId? session = null
+    ) =>
+        new(
+            position,
+            new CommandEnvelope(
+                new Origin(Member1, 1, commandNumber == 0 ? position : commandNumber),
+                0,
+                session,
+                command
+            ),
+            result ?? CreateIdsResult(first, last)
+        );
+
+    public static CommandResult CreateIdsResult(long first, long last) =>
+        new()
+        {
+            Status = CommandStatus.Ok,
+            FirstValue = first,
+            LastValue = last,
+            Step = 1,
+        };
+
+    /// <summary>The checker sees that a promise is broken, and says so in its own name.</summary>
+    public static void AssertViolation(string checker, Action action) =>
+        Assert.Equal(checker, Assert.Throws<InvariantViolationException>(action).Checker);
+}

@@ -1,0 +1,95 @@
+using Ordo.StateMachine;
+using static Ordo.Simulation.Tests.Checkers.CheckerTestHelpers;
+
+namespace Ordo.Simulation.Tests.Checkers;
+
+/// <summary>The checker of documents' numbers: a good history passes, a bad one does not.</summary>
+public sealed class RegisterNumberCheckerTests
+{
+    private const string CheckerName = nameof(RegisterNumberChecker);
+
+    private static readonly DateOnly LastDayOfYear = new(2026, 12, 31);
+    private static readonly IssueNumbersCommand IssueCommand = new("i", LastDayOfYear, IdempotencyKey: "k");
+
+    private readonly RegisterNumberChecker _checker = new();
+
+    public RegisterNumberCheckerTests() =>
+        _checker.OnApplied(CreateExecution(1, IssueCommand, result: CreateIssueResult(1, LastDayOfYear)));
+
+    [Fact]
+    public void Detects_a_gap_a_duplicate_and_a_number_in_the_wrong_year()
+    {
+        AssertViolation(CheckerName, () =>
+            _checker.OnApplied(CreateExecution(2, IssueCommand, result: CreateIssueResult(1, LastDayOfYear)))
+        );
+        AssertViolation(CheckerName, () =>
+            _checker.OnApplied(CreateExecution(2, IssueCommand, result: CreateIssueResult(3, LastDayOfYear)))
+        );
+        AssertViolation(CheckerName, () =>
+            _checker.OnApplied(CreateExecution(2, IssueCommand, result: CreateIssueResult(1, LastDayOfYear.AddDays(1))))
+        );
+        _checker.OnApplied(CreateExecution(2, IssueCommand, result: CreateIssueResult(2, LastDayOfYear)));
+    }
+
+    [Fact]
+    public void Detects_a_reused_void_number_and_a_number_in_a_closed_period()
+    {
+        _checker.OnApplied(
+            CreateExecution(2, new VoidNumberCommand("i", "2026-1", "x"), result: CreateIssueResult(1, LastDayOfYear))
+        );
+        AssertViolation(CheckerName, () =>
+            _checker.OnApplied(
+                CreateExecution(
+                    3,
+                    new VoidNumberCommand("i", "2026-1", "x"),
+                    result: CreateIssueResult(1, LastDayOfYear)
+                )
+            )
+        );
+        AssertViolation(CheckerName, () =>
+            _checker.OnApplied(
+                CreateExecution(
+                    3,
+                    IssueCommand,
+                    result: CreateIssueResult(1, LastDayOfYear) with
+                    {
+                        IsReplayedByKey = true,
+                    }
+                )
+            )
+        );
+        _checker.OnApplied(
+            CreateExecution(3, new ClosePeriodCommand("i", "2026"), result: CommandResult.FromStatus(CommandStatus.Ok))
+        );
+        AssertViolation(CheckerName, () =>
+            _checker.OnApplied(CreateExecution(4, IssueCommand, result: CreateIssueResult(2, LastDayOfYear)))
+        );
+    }
+
+    [Fact]
+    public void Detects_a_number_missing_from_both_register_and_archive()
+    {
+        AssertViolation(CheckerName, () => _checker.CheckFinalState([]));
+        _checker.CheckFinalState([CreateNumberDescription(voidReason: null)]);
+        _checker.OnArchiveWritten([CreateNumberDescription(voidReason: null)]);
+        _checker.CheckFinalState([]);
+        _checker.OnApplied(
+            CreateExecution(2, new VoidNumberCommand("i", "2026-1", "x"), result: CreateIssueResult(1, LastDayOfYear))
+        );
+        AssertViolation(CheckerName, () => _checker.CheckFinalState([])); // The archive does not know that it is void.
+        _checker.CheckFinalState([CreateNumberDescription(voidReason: "x")]);
+    }
+
+    private static CommandResult CreateIssueResult(long id, DateOnly date) =>
+        new()
+        {
+            Status = CommandStatus.Ok,
+            FirstValue = id,
+            LastValue = id,
+            Step = 1,
+            Template = new NumberTemplate(date, $"{date.Year}-", 1, ""),
+        };
+
+    private static NumberDescription CreateNumberDescription(string? voidReason) =>
+        new("2026", 1, "2026-1", LastDayOfYear, 0, "k", 0, voidReason);
+}

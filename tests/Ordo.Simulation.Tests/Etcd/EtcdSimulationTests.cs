@@ -1,0 +1,56 @@
+using Ordo.Primitives;
+using Ordo.Simulation;
+
+namespace Ordo.Server.Backends.Etcd.Tests;
+
+/// <summary>
+/// Members whose order comes from an etcd keep the promises that they keep by themselves: the same worlds, clients and
+/// checkers.
+/// </summary>
+public sealed class EtcdSimulationTests
+{
+    private static readonly FaultTheme Theme = new(
+        "etcd",
+        "member killed",
+        "member without power",
+        "all without power",
+        "power lost within disk work",
+        "graceful stop",
+        "member paused",
+        "clock drift",
+        "wall clock jump",
+        "slow disk",
+        "failing flush",
+        "failing write",
+        "full disk"
+    )
+    {
+        IncludesOtherKinds = false,
+    };
+
+    [Fact]
+    public void Invariants_hold_under_member_and_etcd_faults()
+    {
+        var firstSeed = (ulong)TestSeed.Get();
+        var count = TestRun.ChooseRounds(defaultTier: 8, higherTiers: 30);
+        var (trimmed, overwritten) = (0L, 0L);
+        for (var seed = firstSeed; seed < firstSeed + (ulong)count; seed++)
+        {
+            var profile = SimulationProfile.CreateRandom(new SeededRandom(seed), "anything") with
+            {
+                Theme = Theme,
+                BootstrapsByHandshake = false,
+                BootstrapsByClusterName = false,
+                HasRollingUpgrade = false,
+            };
+            var etcd = new SimulatedEtcd(seed, profile);
+            var violation = InvariantViolationException.Capture(etcd.World.Run);
+            Assert.True(violation is null, $"seed {seed}: {violation}");
+            trimmed += etcd.TrimmedKeyCount;
+            overwritten += etcd.OverwrittenKeyCount;
+        }
+
+        Assert.True(trimmed > 35 * count, "Hardly anything left etcd.");
+        Assert.True(overwritten > 4 * count, "Hardly any put came late.");
+    }
+}

@@ -1,0 +1,48 @@
+using System.Diagnostics;
+using Ordo.Simulator;
+
+namespace Ordo.Simulation.Tests.InjectedBugs;
+
+/// <summary>The patches that inject bugs still apply to the sources, and the simulator catches every bug.</summary>
+public sealed class InjectedBugTests
+{
+    public static TheoryData<string> BugNames => new(InjectedBug.All.Select(bug => bug.Name));
+
+    [Theory]
+    [MemberData(nameof(BugNames))]
+    [Tier(TestTier.Integration)]
+    public void Patch_applies_to_the_current_sources(string name)
+    {
+        Prerequisite.RequirePrograms("git");
+        var patch = InjectedBug.All.Single(bug => bug.Name == name).PatchFile;
+        var startInfo = new ProcessStartInfo("git", ["apply", "--check", patch])
+        {
+            WorkingDirectory = TestSupport.Repository.Root,
+            UseShellExecute = false,
+            RedirectStandardError = true,
+        };
+        using var git = Process.Start(startInfo) ?? throw new InvalidOperationException("git does not start.");
+        var error = git.StandardError.ReadToEnd();
+        git.WaitForExit();
+        Assert.True(git.ExitCode == 0, $"{name} does not fit the sources any more: make the patch anew. {error}");
+    }
+
+    [Fact]
+    [Tier(TestTier.All)]
+    public void Simulator_catches_every_injected_bug()
+    {
+        using var output = new StringWriter();
+        var exitCode = InjectedBugsCommand.Run([], output);
+        TestContext.Current.TestOutputHelper?.WriteLine(output.ToString());
+        Assert.True(exitCode == 0, output.ToString());
+    }
+
+    [Fact]
+    public void Each_injected_bug_has_exactly_one_patch()
+    {
+        var files = Directory
+            .GetFiles(Path.GetDirectoryName(InjectedBug.All[0].PatchFile)!, "*.patch")
+            .Order(StringComparer.Ordinal);
+        Assert.Equal(InjectedBug.All.Select(bug => bug.PatchFile).Order(StringComparer.Ordinal), files);
+    }
+}

@@ -1,0 +1,164 @@
+using Ordo.Primitives;
+
+namespace Ordo.Simulation.Tests.Lab;
+
+/// <summary>
+/// Whatever faults a visitor of the lab injects, the promises hold, and each moment can be seen again.
+/// </summary>
+public sealed class LabExperimentTests
+{
+    private const int MemberCount = 5;
+
+    private static readonly string[] HostFaultNames =
+    [
+        "kill",
+        "power",
+        "start",
+        "silence",
+        "freeze",
+        "thaw",
+        "slow",
+        "hang",
+        "full",
+        "lie",
+        "clock",
+        "mend",
+    ];
+    private static readonly string[] LinkFaultNames = ["cut", "mute", "join"];
+    private static readonly string[] ClusterFaultNames = ["storm", "calm", "heal"];
+
+    [Fact]
+    public void Interactive_run_and_replay_of_its_faults_reach_the_same_state()
+    {
+        var interactive = new LabExperiment(7, MemberCount, new ManualFault(FromMilliseconds(5_000), "power-1"));
+        RunInSteps(interactive, 1_000, stepMs: 16);
+        interactive.ScheduleFaults([
+            new ManualFault(FromMilliseconds(500), "power-1"),
+            new ManualFault(FromMilliseconds(3_500), "start-2"),
+        ]); // Nothing else any more, and the first is past.
+        RunInSteps(interactive, 2_000, stepMs: 16);
+        interactive.Inject("kill-2");
+        RunInSteps(interactive, 3_500, stepMs: 3);
+        interactive.Inject("power-4"); // Before what waits for the same instant.
+        RunInSteps(interactive, 6_000, stepMs: 250);
+
+        ManualFault[] faults =
+        [
+            new(FromMilliseconds(2_000), "kill-2"),
+            new(FromMilliseconds(3_500), "power-4"),
+            new(FromMilliseconds(3_500), "start-2"),
+        ];
+        Assert.Equal(
+            RunAndDescribeMembers(interactive, 6_000),
+            RunAndDescribeMembers(new LabExperiment(7, MemberCount, faults), 6_000)
+        );
+        Assert.NotEqual(
+            RunAndDescribeMembers(interactive, 6_000),
+            RunAndDescribeMembers(new LabExperiment(8, MemberCount, faults), 6_000)
+        );
+        Assert.Null(interactive.Violation);
+    }
+
+    [Fact]
+    public void Invariants_hold_under_random_manual_faults()
+    {
+        foreach (var seed in TestSeed.GetSeeds(0, TestRun.ChooseRounds(defaultTier: 4, higherTiers: 12)))
+        {
+            var random = new SeededRandom(seed);
+            var experiment = new LabExperiment(seed, 3 + random.Next(5));
+            List<ManualFault> faults = [];
+            for (var timeMs = 1_000L; timeMs < 20_000; timeMs += random.NextInRange(10, 1_500))
+            {
+                experiment.RunUntil(FromMilliseconds(timeMs));
+                faults.Add(
+                    new ManualFault(experiment.World.Events.Now, PickFaultSpec(random, experiment.World.Hosts.Count))
+                );
+                experiment.Inject(faults[^1].Spec);
+            }
+
+            HealAllFaults(experiment);
+            var positionBefore = experiment.World.Checkers.Position;
+            experiment.RunUntil(FromMilliseconds(40_000));
+            Assert.True(
+                experiment.Violation is null,
+                $"seed {seed}: {experiment.Violation?.Message}; {string.Join(", ", faults)}"
+            );
+            Assert.True(
+                experiment.World.Checkers.Position > positionBefore,
+                $"seed {seed}: nothing happens any more; {string.Join(", ", faults)}"
+            );
+        }
+    }
+
+    [Theory]
+    [InlineData("kill")]
+    [InlineData("kill-0")]
+    [InlineData("kill-6")]
+    [InlineData("cut-1-1")]
+    [InlineData("feed-3")]
+    [InlineData("")]
+    public void Rejects_an_invalid_fault_and_lists_the_valid_ones(string spec)
+    {
+        var experiment = new LabExperiment(1, MemberCount);
+        Assert.Contains(
+            "There are: kill-1, ",
+            Assert.Throws<FormatException>(() => experiment.Inject(spec)).Message,
+            StringComparison.Ordinal
+        );
+        Assert.Throws<FormatException>(() => new LabExperiment(1, MemberCount, new ManualFault(default, spec)));
+    }
+
+    [Theory]
+    [InlineData(2)]
+    [InlineData(8)]
+    public void Rejects_a_cluster_size_outside_3_to_7(int members) =>
+        Assert.Throws<FormatException>(() => new LabExperiment(1, members));
+
+    /// <summary>Everything is mended, and all members run.</summary>
+    private static void HealAllFaults(LabExperiment experiment)
+    {
+        experiment.Inject("calm");
+        experiment.Inject("heal");
+        foreach (var host in experiment.World.Hosts)
+        {
+            experiment.Inject($"mend-{host.Id}");
+            experiment.Inject($"thaw-{host.Id}");
+            experiment.Inject($"start-{host.Id}");
+        }
+    }
+
+    private static string PickFaultSpec(SeededRandom random, int members)
+    {
+        var member = random.Next(members) + 1;
+        return random.Next(10) switch
+        {
+            < 6 => $"{HostFaultNames[random.Next(HostFaultNames.Length)]}-{member}",
+            < 9 => $"{LinkFaultNames[random.Next(LinkFaultNames.Length)]}-{member}-{(member % members) + 1}",
+            _ => ClusterFaultNames[random.Next(ClusterFaultNames.Length)],
+        };
+    }
+
+    private static void RunInSteps(LabExperiment experiment, long untilMs, int stepMs)
+    {
+        while (experiment.World.Events.Now < FromMilliseconds(untilMs))
+        {
+            var next = experiment.World.Events.Now + TimeSpan.FromMilliseconds(stepMs);
+            experiment.RunUntil(next < FromMilliseconds(untilMs) ? next : FromMilliseconds(untilMs));
+        }
+    }
+
+    private static string RunAndDescribeMembers(LabExperiment experiment, long ms)
+    {
+        experiment.RunUntil(FromMilliseconds(ms));
+        return string.Join(
+            '\n',
+            experiment.World.Hosts.Select(host =>
+                host.RunningProcess?.Member is { } member
+                    ? $"{member.Raft.Role} {member.Raft.Term} {member.Raft.LastIndex} {member.State.Position} {member.State.Hash}"
+                    : "down"
+            )
+        );
+    }
+
+    private static Instant FromMilliseconds(long ms) => new(1000 * ms);
+}

@@ -1,0 +1,30 @@
+using Ordo.Simulator;
+
+namespace Ordo.Simulation.Tests.Runner;
+
+/// <summary>Runs simulated clusters under faults, with all checkers watching.</summary>
+public sealed class ClusterSimulationTests
+{
+    private const int FreshSeedCount = 500;
+
+    [Fact]
+    public void The_first_seeds_violate_no_invariant() =>
+        RunSeeds(firstSeed: 1, count: TestRun.ChooseRounds(defaultTier: 20, higherTiers: 60));
+
+    [Fact]
+    [Tier(TestTier.All)]
+    public void Fresh_seeds_violate_no_invariant() => RunSeeds((ulong)TestSeed.Get(), count: FreshSeedCount);
+
+    [Fact]
+    [Tier(TestTier.All)]
+    public void A_replaced_member_that_is_slower_than_the_clients_catches_up_when_they_stop() =>
+        RunSeeds(firstSeed: 731821459, count: 1);
+
+    private static void RunSeeds(ulong firstSeed, int count)
+    {
+        using var output = new StringWriter();
+        var exitCode = SimulateCommand.Run(new SimulateOptions { FirstSeed = firstSeed, MaxSeeds = count }, output);
+        Assert.True(exitCode == 0, $"Seeds from {firstSeed}:\n{output}");
+        TestContext.Current.TestOutputHelper?.WriteLine($"Seeds from {firstSeed}:\n{output}");
+    }
+}

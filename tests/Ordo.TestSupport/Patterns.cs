@@ -1,8 +1,0 @@
-namespace Ordo.TestSupport;
-
-/// <summary>Settings for the regular expressions in tests.</summary>
-public static class Patterns
-{
-    /// <summary>The match timeout in milliseconds. It is long enough that a busy machine never reaches it.</summary>
-    public const int LimitMs = 60_000;
-}

@@ -1,0 +1,23 @@
+namespace Ordo.TestSupport;
+
+/// <summary>A program that has ended.</summary>
+public sealed record ProcessResult(int ExitCode, IReadOnlyList<string> OutputLines, IReadOnlyList<string> ErrorLines)
+{
+    /// <summary>
+    /// Fails unless it ended with this code, no output, and exactly one line on standard error with these words.
+    /// </summary>
+    public void AssertSingleError(int exitCode, params IReadOnlyList<string> fragments)
+    {
+        Assert.Equal(exitCode, ExitCode);
+        Assert.Empty(OutputLines);
+        var line = Assert.Single(ErrorLines);
+        Assert.All(fragments, fragment => Assert.Contains(fragment, line, StringComparison.Ordinal));
+    }
+
+    /// <summary>The output of a program that succeeded.</summary>
+    public IReadOnlyList<string> AssertSuccess()
+    {
+        Assert.True(ExitCode == 0, $"It ended with {ExitCode}: {string.Join(" | ", ErrorLines)}");
+        return OutputLines;
+    }
+}

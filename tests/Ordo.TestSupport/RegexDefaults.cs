@@ -1,0 +1,8 @@
+namespace Ordo.TestSupport;
+
+/// <summary>Settings for the regular expressions in tests.</summary>
+public static class RegexDefaults
+{
+    /// <summary>The match timeout in milliseconds. It is long enough that a busy machine never reaches it.</summary>
+    public const int TimeoutMs = 60_000;
+}

@@ -1,0 +1,308 @@
+using System.Collections.Concurrent;
+using System.ComponentModel;
+using System.Diagnostics;
+using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
+
+namespace Ordo.TestSupport;
+
+/// <summary>
+/// A started program and what it prints. It is killed with the object, and at the latest with these tests.
+/// </summary>
+public sealed class TestProcess : IAsyncDisposable
+{
+    /// <summary>How much is shown of what a program printed that did not do as it should.</summary>
+    private const int MaxDiagnosticLines = 20;
+
+    /// <summary>
+    /// What reads a setting of ours; a program under test must not see those of whoever runs the tests.
+    /// </summary>
+    private const string OrdoVariablePrefix = "ORDO_";
+
+    private static readonly ConcurrentDictionary<int, Process> RunningProcesses = new();
+
+    private readonly Process _process;
+    private readonly string _command;
+    private readonly CapturedLines _output = new();
+    private readonly CapturedLines _errors = new();
+    private int _nextLineIndex;
+
+    /// <summary>A limit of time ends these tests by SIGTERM, which is no exit of a process to .NET.</summary>
+    private static readonly PosixSignalRegistration SigtermRegistration = PosixSignalRegistration.Create(
+        PosixSignal.SIGTERM,
+        _ => KillAll()
+    );
+
+    static TestProcess() => AppDomain.CurrentDomain.ProcessExit += (_, _) => KillAll();
+
+    private TestProcess(Process process, string command)
+    {
+        _process = process;
+        _command = command;
+        Id = process.Id;
+        RunningProcesses[Id] = process;
+        process.OutputDataReceived += (_, line) => _output.Add(line.Data);
+        process.ErrorDataReceived += (_, line) => _errors.Add(line.Data);
+        process.BeginOutputReadLine();
+        process.BeginErrorReadLine();
+        Exited = MonitorExitAsync();
+    }
+
+    /// <summary>Its process id.</summary>
+    public int Id { get; }
+
+    /// <summary>Its exit code, once it has ended and everything it printed was read.</summary>
+    public Task<int> Exited { get; }
+
+    /// <summary>The lines of its standard output so far.</summary>
+    public IReadOnlyList<string> OutputLines => _output.Lines;
+
+    /// <summary>The lines of its standard error so far.</summary>
+    public IReadOnlyList<string> ErrorLines => _errors.Lines;
+
+    /// <summary>
+    /// Starts a program in a working folder. Its standard input is open and empty. Ctrl-C and the end of a terminal
+    /// reach it also where these tests run in the background of a shell or under <c>nohup</c>, whose children are born
+    /// deaf to them.
+    /// </summary>
+    public static TestProcess Start(
+        string workingDirectory,
+        string program,
+        IReadOnlyList<string> arguments,
+        IReadOnlyDictionary<string, string>? environment = null
+    )
+    {
+        var startInfo = new ProcessStartInfo("/usr/bin/env", ["--default-signal=INT,HUP", program, .. arguments])
+        {
+            WorkingDirectory = workingDirectory,
+            UseShellExecute = false,
+            RedirectStandardInput = true,
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+        };
+        foreach (
+            var name in startInfo
+                .Environment.Keys.Where(name => name.StartsWith(OrdoVariablePrefix, StringComparison.Ordinal))
+                .ToList()
+        )
+        {
+            startInfo.Environment.Remove(name);
+        }
+
+        foreach (var (name, value) in environment ?? new Dictionary<string, string>())
+        {
+            startInfo.Environment[name] = value;
+        }
+
+        var command = string.Join(' ', [program, .. arguments]);
+        try
+        {
+            return new TestProcess(Process.Start(startInfo)!, command);
+        }
+        catch (Win32Exception failure)
+        {
+            throw new TestSetupException($"Could not start '{command}': {failure.Message}", failure);
+        }
+    }
+
+    /// <summary>
+    /// Starts a program that leads a group of its own, as a shell does in a terminal: <see cref="InterruptGroupAsync"/>
+    /// reaches all that it starts, and not these tests.
+    /// </summary>
+    public static TestProcess StartProcessGroup(
+        string workingDirectory,
+        string program,
+        params IReadOnlyList<string> arguments
+    ) => Start(workingDirectory, "/usr/bin/setsid", [program, .. arguments]);
+
+    /// <summary>Starts <c>ordo</c> with some arguments in a working folder.</summary>
+    public static TestProcess StartOrdo(string workingDirectory, params IReadOnlyList<string> arguments) =>
+        Start(workingDirectory, Repository.OrdoExecutable, arguments);
+
+    /// <summary>Types a line in a shell; <c>./ordo</c> is <see cref="Repository.OrdoExecutable"/>.</summary>
+    public static TestProcess StartShell(
+        string workingDirectory,
+        string line,
+        IReadOnlyDictionary<string, string>? environment = null
+    ) =>
+        Start(
+            workingDirectory,
+            "/bin/sh",
+            ["-c", line.Replace("./ordo", Repository.OrdoExecutable, StringComparison.Ordinal)],
+            environment
+        );
+
+    /// <summary>Runs <c>ordo</c> in a working folder to its end.</summary>
+    public static Task<ProcessResult> RunOrdoAsync(string workingDirectory, params IReadOnlyList<string> arguments) =>
+        RunAsync(workingDirectory, Repository.OrdoExecutable, arguments);
+
+    /// <summary>Runs a program to its end, with this and nothing more on its standard input.</summary>
+    public static async Task<ProcessResult> RunAsync(
+        string workingDirectory,
+        string program,
+        IReadOnlyList<string> arguments,
+        IReadOnlyDictionary<string, string>? environment = null,
+        string input = ""
+    )
+    {
+        await using var process = Start(workingDirectory, program, arguments, environment);
+        await process.WriteAndCloseInputAsync(input);
+        return await process.WaitForResultAsync();
+    }
+
+    /// <summary>
+    /// Throws a <see cref="TestSetupException"/> if the program has reported that its port is taken. Call this only
+    /// when the first start on newly chosen ports fails. After a restart, a port that is still taken can be a defect.
+    /// </summary>
+    public void ThrowIfPortInUse()
+    {
+        if (ErrorLines.FirstOrDefault(line => line.Contains(" is taken", StringComparison.Ordinal)) is { } error)
+        {
+            throw new TestSetupException($"'{_command}' could not listen: {error}");
+        }
+    }
+
+    /// <summary>Types a line.</summary>
+    public Task WriteInputLineAsync(string line) => _process.StandardInput.WriteLineAsync(line);
+
+    /// <summary>Writes all of its standard input and closes it.</summary>
+    public async Task WriteAndCloseInputAsync(string input)
+    {
+        await _process.StandardInput.WriteAsync(input);
+        CloseInput();
+    }
+
+    /// <summary>Ends its standard input.</summary>
+    public void CloseInput() => _process.StandardInput.Close();
+
+    /// <summary>The first line of its output that is meant; waits for it.</summary>
+    public async Task<string> WaitForOutputLineAsync(
+        Func<string, bool> predicate,
+        [CallerArgumentExpression(nameof(predicate))] string description = ""
+    ) => (await WaitForLineAsync(_output, 0, predicate, description)).Line;
+
+    /// <summary>The first line of its standard error that is meant; waits for it.</summary>
+    public async Task<string> WaitForErrorLineAsync(
+        Func<string, bool> predicate,
+        [CallerArgumentExpression(nameof(predicate))] string description = ""
+    ) => (await WaitForLineAsync(_errors, 0, predicate, description)).Line;
+
+    /// <summary>
+    /// The first line of its output that is meant, behind the one that this gave before; waits for it.
+    /// </summary>
+    public async Task<string> WaitForNextOutputLineAsync(
+        Func<string, bool> predicate,
+        [CallerArgumentExpression(nameof(predicate))] string description = ""
+    )
+    {
+        var (line, nextIndex) = await WaitForLineAsync(_output, _nextLineIndex, predicate, description);
+        _nextLineIndex = nextIndex;
+        return line;
+    }
+
+    /// <summary>Its exit code; waits for its end.</summary>
+    public async Task<int> WaitForExitAsync()
+    {
+        try
+        {
+            return await Exited.WaitAsync(Eventually.DefaultTimeout, TestContext.Current.CancellationToken);
+        }
+        catch (TimeoutException)
+        {
+            throw CreateFailure($"It has not ended within {Eventually.DefaultTimeout}");
+        }
+    }
+
+    /// <summary>Ends its standard input, which many take as a reason to end, and waits for that.</summary>
+    public Task<int> CloseInputAndWaitAsync()
+    {
+        CloseInput();
+        return WaitForExitAsync();
+    }
+
+    /// <summary>What it printed and how it ended; waits for its end.</summary>
+    public async Task<ProcessResult> WaitForResultAsync()
+    {
+        var exitCode = await WaitForExitAsync();
+        return new ProcessResult(exitCode, OutputLines, ErrorLines);
+    }
+
+    /// <summary>Asks it to end, as a service manager does, and waits.</summary>
+    public Task<int> StopAsync() => SignalAsync(UnixProcess.Terminate);
+
+    /// <summary>Does as a terminal does at Ctrl-C, and waits.</summary>
+    public Task<int> InterruptAsync() => SignalAsync(UnixProcess.Interrupt);
+
+    /// <summary>Does as a terminal does at Ctrl-C to a group that it leads, and waits.</summary>
+    public Task<int> InterruptGroupAsync() => SignalAsync(UnixProcess.InterruptGroup);
+
+    /// <summary>Ends it without a word, as a crash does, and waits.</summary>
+    public Task<int> KillAsync() => SignalAsync(UnixProcess.Kill);
+
+    /// <inheritdoc/>
+    public async ValueTask DisposeAsync()
+    {
+        if (!Exited.IsCompleted)
+        {
+            _process.Kill();
+            await Exited;
+        }
+
+        _process.Dispose();
+    }
+
+    private static void KillAll()
+    {
+        foreach (var process in RunningProcesses.Values)
+        {
+            process.Kill();
+        }
+    }
+
+    private Task<int> SignalAsync(Action<int> signal)
+    {
+        signal(Id);
+        return WaitForExitAsync();
+    }
+
+    private async Task<(string Line, int NextIndex)> WaitForLineAsync(
+        CapturedLines lines,
+        int startIndex,
+        Func<string, bool> predicate,
+        string description
+    )
+    {
+        try
+        {
+            return await lines
+                .WaitForLineAsync(startIndex, predicate)
+                .WaitAsync(Eventually.DefaultTimeout, TestContext.Current.CancellationToken)
+                ?? throw CreateFailure($"It printed no line that is meant ({description}) and ended");
+        }
+        catch (TimeoutException)
+        {
+            throw CreateFailure($"It printed no line that is meant ({description}) within {Eventually.DefaultTimeout}");
+        }
+    }
+
+    private InvalidOperationException CreateFailure(string message) =>
+        new(
+            string.Join(
+                '\n',
+                [
+                    $"{message}: {_command}",
+                    "Its output:",
+                    .. OutputLines.TakeLast(MaxDiagnosticLines),
+                    "Its standard error:",
+                    .. ErrorLines.TakeLast(MaxDiagnosticLines),
+                ]
+            )
+        );
+
+    private async Task<int> MonitorExitAsync()
+    {
+        await _process.WaitForExitAsync();
+        RunningProcesses.TryRemove(Id, out _);
+        return _process.ExitCode;
+    }
+}

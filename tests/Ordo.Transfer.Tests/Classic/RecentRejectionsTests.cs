@@ -1,0 +1,37 @@
+using Ordo.Primitives;
+using Ordo.Transfer.Core;
+using Ordo.Transfer.Core.Classic;
+
+namespace Ordo.Transfer.Tests.Classic;
+
+/// <summary>A start that is refused is told of once, however often its client repeats it.</summary>
+public sealed class RecentRejectionsTests
+{
+    private readonly RecentRejections _rejections = new();
+
+    [Fact]
+    public void Suppresses_only_an_identical_rejection_within_a_few_seconds()
+    {
+        var start = new ClassicStartMessage(0, "a", 5, SupportsFastMode: false);
+        Assert.True(TryAdd(0, 1, start));
+        Assert.False(TryAdd(2.5, 1, start));
+        Assert.True(TryAdd(2.5, 2, start));
+        Assert.True(TryAdd(2.5, 1, start with { Name = "b" }));
+        Assert.True(TryAdd(3.5, 1, start));
+    }
+
+    [Fact]
+    public void Evicts_old_entries_when_many_peers_are_rejected()
+    {
+        for (ushort port = 0; port < 1000; port++)
+        {
+            Assert.True(TryAdd(0, port, new ClassicStartMessage(0, "a", 5, SupportsFastMode: false)));
+        }
+
+        Assert.False(TryAdd(0, 999, new ClassicStartMessage(0, "a", 5, SupportsFastMode: false)));
+        Assert.True(TryAdd(0, 0, new ClassicStartMessage(0, "a", 5, SupportsFastMode: false)));
+    }
+
+    private bool TryAdd(double seconds, ushort port, ClassicStartMessage start) =>
+        _rejections.TryAdd(default(Instant) + TimeSpan.FromSeconds(seconds), new Peer(1, port), start);
+}

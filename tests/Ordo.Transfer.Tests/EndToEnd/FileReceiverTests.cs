@@ -1,0 +1,187 @@
+using System.Net.Sockets;
+using System.Security.Cryptography;
+using System.Text;
+using Ordo.Primitives;
+using Ordo.Transfer.Core.Classic;
+using Ordo.Transfer.Storage;
+
+namespace Ordo.Transfer.Tests.EndToEnd;
+
+/// <summary>The receiver with a real port, real files and the sender of this program.</summary>
+public sealed class FileReceiverTests : IDisposable
+{
+    private readonly TemporaryFolder _source = new();
+    private readonly TemporaryFolder _destination = new();
+
+    public void Dispose()
+    {
+        _source.Dispose();
+        _destination.Dispose();
+    }
+
+    [Fact]
+    public async Task Serves_ten_concurrent_clients()
+    {
+        using var receiver = new ClassicReceiverFixture(new InboxOptions(_destination.Path));
+        var clients = Enumerable
+            .Range(0, 10)
+            .Select(client =>
+                Task.Factory.StartNew(
+                    () => receiver.Send(CreateRandomFile($"{client}", client * 20_000), $"f{client}"),
+                    TestContext.Current.CancellationToken,
+                    TaskCreationOptions.LongRunning,
+                    TaskScheduler.Default
+                )
+            );
+        Assert.All(await Task.WhenAll(clients), result => Assert.Equal(ClassicSenderAction.Done, result));
+        for (var client = 0; client < 10; client++)
+        {
+            Assert.Equal(File.ReadAllBytes(_source[$"{client}"]), File.ReadAllBytes(_destination[$"f{client}"]));
+        }
+
+        Assert.Equal(10, _destination.EntryNames.Count);
+    }
+
+    [Fact]
+    public void Transfers_a_file_with_the_maximum_buffer_size()
+    {
+        using var receiver = new ClassicReceiverFixture(
+            new InboxOptions(_destination.Path),
+            new ClassicReceiverOptions { BufferSize = 65_507 }
+        );
+        Assert.Equal(ClassicSenderAction.Done, receiver.Send(CreateRandomFile("a", 10_000_000), "a"));
+        Assert.Equal(File.ReadAllBytes(_source["a"]), File.ReadAllBytes(_destination["a"]));
+    }
+
+    [Fact]
+    public void Reports_the_stored_name_when_the_requested_name_exists()
+    {
+        using var receiver = new ClassicReceiverFixture(new InboxOptions(_destination.Path));
+        var path = CreateRandomFile("a", 10);
+        receiver.Send(path, "a");
+        receiver.Send(path, "x/a");
+        receiver.Send(path, "a");
+        Assert.Equal([("a", "a"), ("a", "a.1"), ("a", "a.2")], receiver.StoredFiles);
+    }
+
+    [Fact]
+    public async Task Rejected_starts_get_no_response_and_are_reported_locally()
+    {
+        using var receiver = new ClassicReceiverFixture(new InboxOptions(_destination.Path) { MaxFileSize = 100 });
+        using var socket = Connect(receiver);
+        string[] starts = ["s | 0 | .. | 5", "s | 0 | /etc/x | 5", "s | 0 |  | 5", "s | 0 | a | 101"];
+        foreach (var start in starts)
+        {
+            socket.Send(Encoding.UTF8.GetBytes(start));
+        }
+
+        await SendAndExpectAsync(socket, "s | 0 | a | 100", "a | 1 | 1024");
+        Assert.Equal(starts.Length, receiver.Errors.Count);
+        Assert.All(receiver.Errors, line => Assert.Contains("is refused", line, StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task Random_traffic_from_other_peers_does_not_disturb_a_transfer()
+    {
+        var random = new SeededRandom((ulong)TestSeed.Get());
+        using var receiver = new ClassicReceiverFixture(
+            new InboxOptions(_destination.Path) { Overwrite = true },
+            new ClassicReceiverOptions { MaxSessions = 16 }
+        );
+        var attackers = Enumerable.Range(0, 6).Select(_ => Connect(receiver)).ToList();
+        using var client = Connect(receiver);
+        await SendAndExpectAsync(client, "s | 0 | client | 2000", "a | 1 | 1024");
+        for (var sequence = 1; sequence <= 2000; sequence++)
+        {
+            for (var i = 0; i < 3; i++)
+            {
+                attackers[random.Next(attackers.Count)].Send(CreateRandomMessage(random));
+            }
+
+            await SendAndExpectAsync(client, $"d | {sequence} | x", $"a | {sequence + 1}");
+        }
+
+        attackers.ForEach(attacker => attacker.Dispose());
+        Assert.Equal(new string('x', 2000), File.ReadAllText(_destination["client"]));
+        Assert.Contains(receiver.StoredFiles, file => file.Name != "client");
+        Assert.Contains(receiver.Errors, line => line.Contains("is refused", StringComparison.Ordinal));
+    }
+
+    /// <summary>A start, a piece of a file, which is often the one that is waited for, or anything.</summary>
+    private static byte[] CreateRandomMessage(SeededRandom random)
+    {
+        string[] names = ["x", "y", "x | y", "..", "/x", "", "d/x", "ж", new string('n', 300)];
+        switch (random.Next(5))
+        {
+            case 0:
+                return Encoding.UTF8.GetBytes(
+                    $"s | {random.Next(3)} | {names[random.Next(names.Length)]} | {(random.NextBool(0.2) ? "0" : "")}{random.Next(4)}"
+                );
+            case 1:
+                return Encoding.UTF8.GetBytes(
+                    $"s | {random.NextUInt64()} | x | {random.NextUInt64() >> random.Next(64)}"
+                );
+            case 2:
+            case 3:
+                return Encoding.UTF8.GetBytes($"d | {random.Next(5)} | {new string('z', random.Next(4))}");
+            default:
+                var garbage = new byte[1 + random.Next(40)];
+                foreach (ref var value in garbage.AsSpan())
+                {
+                    value = (byte)random.NextUInt64();
+                }
+
+                return garbage;
+        }
+    }
+
+    private string CreateRandomFile(string name, int size)
+    {
+        File.WriteAllBytes(_source[name], RandomNumberGenerator.GetBytes(size));
+        return _source[name];
+    }
+
+    private static Socket Connect(ClassicReceiverFixture receiver)
+    {
+        var socket = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp);
+        socket.Connect(receiver.LocalEndPoint);
+        return socket;
+    }
+
+    /// <summary>
+    /// Sends a message and waits for its answer, sending again where the system dropped one of them. Answers to what
+    /// was asked before may come, too, when that was sent again.
+    /// </summary>
+    private static async Task SendAndExpectAsync(Socket socket, string message, string expected)
+    {
+        const int MaxAttempts = 30;
+        var buffer = new byte[2000];
+        var unexpectedResponses = new List<string>();
+        for (var attempt = 0; attempt < MaxAttempts; attempt++)
+        {
+            socket.Send(Encoding.UTF8.GetBytes(message));
+            using var timeout = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
+            timeout.CancelAfter(TimeSpan.FromSeconds(2));
+            try
+            {
+                while (
+                    Encoding.UTF8.GetString(buffer, 0, await socket.ReceiveAsync(buffer, timeout.Token)) is var response
+                    && response != expected
+                )
+                {
+                    unexpectedResponses.Add(response);
+                }
+
+                return;
+            }
+            catch (OperationCanceledException) when (!TestContext.Current.CancellationToken.IsCancellationRequested)
+            {
+                // It may be lost where the machine does too much else.
+            }
+        }
+
+        Assert.Fail(
+            $"'{message}' was never answered by '{expected}', but by: {string.Join(", ", unexpectedResponses)}"
+        );
+    }
+}

@@ -1,0 +1,377 @@
+using System.Globalization;
+using System.Net;
+using System.Net.Sockets;
+using System.Security.Cryptography;
+using System.Text;
+
+namespace Ordo.Transfer.Tests.EndToEnd;
+
+/// <summary>
+/// The verbs as processes, with a client and a server that were written from the description of the protocol.
+/// </summary>
+[Tier(TestTier.Integration)]
+public sealed class TransferCommandTests : IDisposable
+{
+    private const string ReadyLine = "Server is ready to recieve messages";
+
+    private readonly TemporaryFolder _source = new();
+    private readonly TemporaryFolder _destination = new();
+
+    public void Dispose()
+    {
+        _source.Dispose();
+        _destination.Dispose();
+    }
+
+    [Fact]
+    public async Task Serves_the_Python_client_and_prints_the_published_output()
+    {
+        var port = AllocatePort();
+        await using var receiver = await StartReceiverAsync(port);
+        foreach (var size in new[] { 0, 1, 1015, 1016, 1017, 5000, 300_000 })
+        {
+            await SendWithPythonClientAsync(port, CreateRandomFile($"{size}", size), $"f{size}");
+            Assert.Equal(File.ReadAllBytes(_source[$"{size}"]), File.ReadAllBytes(_destination[$"f{size}"]));
+        }
+
+        File.WriteAllText(_source["bars"], string.Concat(Enumerable.Repeat(" | ", 3000)));
+        await SendWithPythonClientAsync(port, _source["bars"], "a | b");
+        await SendWithPythonClientAsync(port, _source["bars"], "a | b");
+        Assert.Equal(File.ReadAllText(_source["bars"]), File.ReadAllText(_destination["a | b.1"]));
+
+        Assert.Equal(0, await receiver.InterruptAsync());
+        var output = receiver.OutputLines;
+        Assert.Equal(ReadyLine, output[0]);
+        Assert.Matches(@"^starting message was recieved from client: \('127\.0\.0\.1', \d+\)$", output[1]);
+        Assert.Equal(["File name is: f0", " Total size is: 0"], output.Skip(2).Take(2));
+        Assert.StartsWith("File download complete", output[4], StringComparison.Ordinal);
+        Assert.Contains("Size of the data sent until now: 1016, file_size = 5000", output);
+        Assert.Contains("'a | b' is there already: the new file is 'a | b.1'.", output);
+    }
+
+    [Fact]
+    public async Task Serves_ten_Python_clients_in_parallel()
+    {
+        var port = AllocatePort();
+        await using var receiver = await StartReceiverAsync(port);
+        var names = Enumerable.Range(0, 10).Select(client => $"f{client}").ToList();
+
+        await Task.WhenAll(
+            names.Select(name =>
+                SendWithPythonClientAsync(port, CreateRandomFile(name, name == "f0" ? 10_000_000 : 200_000), name)
+            )
+        );
+
+        Assert.All(names, name =>
+            Assert.True(
+                File.ReadAllBytes(_source[name]).AsSpan().SequenceEqual(File.ReadAllBytes(_destination[name])),
+                name
+            )
+        );
+    }
+
+    [Fact]
+    public async Task Acknowledges_a_duplicate_last_message_until_the_session_expires()
+    {
+        var port = AllocatePort();
+        await using var receiver = await StartReceiverAsync(port);
+        using var client = new UdpClient("127.0.0.1", int.Parse(port, CultureInfo.InvariantCulture));
+
+        // If the machine stalls for longer than the session lasts, the attempt is repeated with another file.
+        var attempt = 0;
+        await Eventually.TrueAsync("a duplicate is acknowledged", async () =>
+            await TryExchangeAsync(client, $"s | 0 | f{attempt++} | 1")
+            && await TryExchangeAsync(client, "d | 1 | x")
+            && await TryExchangeAsync(client, "d | 1 | x")
+        );
+        await Eventually.TrueAsync("the session has expired", async () => !await TryExchangeAsync(client, "d | 1 | x"));
+
+        await receiver.WaitForOutputLineAsync(line => line == "Received duplicate");
+    }
+
+    [Fact]
+    public async Task Sends_files_to_the_Python_server()
+    {
+        var port = AllocatePort();
+        await using var server = TransferProcess.StartPythonPeer("server", port, _destination.Path);
+        await server.WaitForOutputLineAsync(line => line == "ready");
+        foreach (var size in new[] { 0, 1, 5000 })
+        {
+            await using var sender = TransferProcess.Start(
+                "send",
+                $"127.0.0.1:{port}",
+                CreateRandomFile($"{size}", size),
+                $"f{size}"
+            );
+            var (exitCode, output, errors) = await sender.WaitForResultAsync();
+            Assert.Empty(errors);
+            Assert.Equal(0, exitCode);
+            Assert.Equal(
+                [
+                    "Client starting...",
+                    "Start message was sent to the server",
+                    "a | 1 | 1024",
+                    "Sending the file now... ",
+                ],
+                output.Where(line => !line.StartsWith("Timeout happend", StringComparison.Ordinal)).Distinct().Take(4)
+            );
+            Assert.Equal("File transmitted successfuly", output[^1]);
+            Assert.Equal(File.ReadAllBytes(_source[$"{size}"]), File.ReadAllBytes(_destination[$"f{size}"]));
+        }
+    }
+
+    [Fact]
+    public async Task Client_that_dies_midway_leaves_no_file()
+    {
+        var port = AllocatePort();
+        await using var receiver = await StartReceiverAsync(port);
+        using (var client = new UdpClient("127.0.0.1", int.Parse(port, CultureInfo.InvariantCulture)))
+        {
+            while (!await TryExchangeAsync(client, "s | 0 | a | 5000") || !await TryExchangeAsync(client, "d | 1 | x"))
+            {
+                // A machine that was away for three seconds has lost the session, and it begins anew.
+            }
+        }
+
+        await receiver.WaitForOutputLineAsync(line =>
+            line.StartsWith(
+                "Client was inactive for 3s, the session will be deleted ('127.0.0.1', ",
+                StringComparison.Ordinal
+            )
+        );
+        Assert.Equal(0, await receiver.InterruptAsync());
+        Assert.Empty(_destination.EntryNames);
+    }
+
+    private static async Task<bool> TryExchangeAsync(UdpClient client, string message)
+    {
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
+        timeout.CancelAfter(TimeSpan.FromSeconds(2));
+        await client.SendAsync(Encoding.ASCII.GetBytes(message), timeout.Token);
+        try
+        {
+            await client.ReceiveAsync(timeout.Token);
+            return true;
+        }
+        catch (OperationCanceledException) when (!TestContext.Current.CancellationToken.IsCancellationRequested)
+        {
+            return false;
+        }
+    }
+
+    [Fact]
+    public async Task Exceeding_the_file_size_limit_fails_only_that_classic_upload()
+    {
+        Assert.SkipWhen(OperatingSystem.IsWindows(), "needs ulimit");
+        var port = AllocatePort();
+
+        // As on a file system of small files: a write beyond is an error, and no signal. Without W^X the runtime makes
+        // no large file of its own.
+        await using var receiver = TestProcess.StartShell(
+            _source.Path,
+            $"trap '' XFSZ; ulimit -f 2048; DOTNET_EnableWriteXorExecute=0 exec ./ordo transfer receive {port} --dir '{_destination.Path}' --classic"
+        );
+        await receiver.WaitForOutputLineAsync(line => line == ReadyLine);
+        await using (
+            var largeSender = TransferProcess.Start(
+                "send",
+                $"127.0.0.1:{port}",
+                CreateRandomFile("large", 3_000_000),
+                "--classic"
+            )
+        )
+        {
+            Assert.Contains(
+                "'large' from 127.0.0.1:",
+                await receiver.WaitForErrorLineAsync(line => line.Contains("is not stored", StringComparison.Ordinal)),
+                StringComparison.Ordinal
+            );
+        }
+
+        await using var smallSender = TransferProcess.Start(
+            "send",
+            $"127.0.0.1:{port}",
+            CreateRandomFile("small", 10_000),
+            "--classic"
+        );
+        Assert.Equal(0, (await smallSender.WaitForResultAsync()).ExitCode);
+        Assert.Equal(["small"], _destination.EntryNames);
+    }
+
+    [Fact]
+    public async Task Exceeding_the_file_size_limit_fails_only_that_fast_mode_file()
+    {
+        // The limit of the shell stands for that of the file system: the system answers with the same error once the
+        // signal is ignored. The runtime would map a file that is larger.
+        var port = AllocatePort();
+        await using var receiver = TestProcess.StartShell(
+            _destination.Path,
+            $"trap '' XFSZ && ulimit -f 2048 && DOTNET_EnableWriteXorExecute=0 exec ./ordo transfer receive {port} --dir ."
+        );
+        await receiver.WaitForOutputLineAsync(line => line == ReadyLine);
+        await using var sender = TransferProcess.Start(
+            "send",
+            $"127.0.0.1:{port}",
+            "--all",
+            CreateRandomFile("large", 5_000_000),
+            CreateRandomFile("small", 10)
+        );
+        var (exitCode, output, errors) = await sender.WaitForResultAsync();
+        Assert.Equal(1, exitCode);
+        Assert.Contains("cannot be written there", Assert.Single(errors), StringComparison.Ordinal);
+        Assert.Contains("'small'", output[^1], StringComparison.Ordinal);
+        Assert.Equal(File.ReadAllBytes(_source["small"]), File.ReadAllBytes(_destination["small"]));
+    }
+
+    [Fact]
+    public async Task Sender_fails_after_five_attempts_without_a_response()
+    {
+        await using var sender = TransferProcess.Start(
+            "send",
+            $"127.0.0.1:{AllocatePort()}",
+            CreateRandomFile("a", 10)
+        );
+        var (exitCode, output, errors) = await sender.WaitForResultAsync();
+        Assert.Equal(1, exitCode);
+        Assert.Equal(5, output.Count(line => line == "Start message was sent to the server"));
+        Assert.Equal(4, output.Count(line => line == "Timeout happend. I will retry to connect again..."));
+        Assert.Equal("Server is malfunctioning, this program will be terminated.", output[^1]);
+        Assert.Contains("does not answer", Assert.Single(errors), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    [Tier(TestTier.Default)]
+    public async Task Json_option_prints_only_json()
+    {
+        var port = AllocatePort();
+        await using var receiver = TransferProcess.Start(
+            "receive",
+            port,
+            "--dir",
+            _destination.Path,
+            "--classic",
+            "--json"
+        );
+        await receiver.WaitForErrorLineAsync(line => line.Contains("Ctrl-C ends it", StringComparison.Ordinal));
+        await using var sender = TransferProcess.Start(
+            "send",
+            $"127.0.0.1:{port}",
+            "--all",
+            CreateRandomFile("a", 10),
+            CreateRandomFile("b", 0),
+            "--classic",
+            "--json"
+        );
+        var (exitCode, output, _) = await sender.WaitForResultAsync();
+        Assert.Equal(0, exitCode);
+        Assert.All(output, line => Assert.Contains("\"mode\":\"classic\"", line, StringComparison.Ordinal));
+        Assert.Equal(2, output.Count);
+        await receiver.WaitForOutputLineAsync(line =>
+            line.Contains("\"event\":\"stored\",\"name\":\"b\"", StringComparison.Ordinal)
+        );
+    }
+
+    [Fact]
+    public async Task Json_output_has_one_line_per_file_whether_stored_or_failed()
+    {
+        var port = AllocatePort();
+        await using var receiver = TransferProcess.Start(
+            "receive",
+            port,
+            "--dir",
+            _destination.Path,
+            "--max-size",
+            "99",
+            "--json"
+        );
+        await receiver.WaitForErrorLineAsync(line => line.Contains("Ctrl-C ends it", StringComparison.Ordinal));
+        await using var sender = TransferProcess.Start(
+            "send",
+            $"127.0.0.1:{port}",
+            "--all",
+            CreateRandomFile("small", 99),
+            CreateRandomFile("large", 100),
+            CreateRandomFile(@"back\slash", 1),
+            "--json"
+        );
+        var (exitCode, output, errors) = await sender.WaitForResultAsync();
+        Assert.Equal(1, exitCode);
+        Assert.Equal(3, output.Count);
+        Assert.Contains(output, line => line.Contains("\"name\":\"small\",\"size\":99,", StringComparison.Ordinal));
+        Assert.Contains(output, line => line.Contains("\"name\":\"back/slash\",\"size\":1,", StringComparison.Ordinal));
+        Assert.Contains(output, line => line.Contains("\"name\":\"large\",\"error\":", StringComparison.Ordinal));
+        Assert.Contains("99", Assert.Single(errors), StringComparison.Ordinal);
+        await receiver.WaitForOutputLineAsync(line =>
+            line.Contains("\"event\":\"refused\",\"name\":\"large\"", StringComparison.Ordinal)
+        );
+
+        await using var senderWithoutReceiver = TransferProcess.Start(
+            "send",
+            $"127.0.0.1:{AllocatePort()}",
+            _source["small"],
+            "--json"
+        );
+        (exitCode, output, errors) = await senderWithoutReceiver.WaitForResultAsync();
+        Assert.Equal(1, exitCode);
+        Assert.Contains("does not answer", Assert.Single(errors), StringComparison.Ordinal);
+        Assert.Contains("\"name\":\"small\",\"error\":", Assert.Single(output), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Invalid_invocations_print_one_error_line()
+    {
+        using var occupiedSocket = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp);
+        var port = AllocatePort();
+        occupiedSocket.Bind(new IPEndPoint(IPAddress.Loopback, int.Parse(port, CultureInfo.InvariantCulture)));
+        File.WriteAllText(_source["file"], "");
+        await AssertFailsAsync(1, "is taken", "receive", port);
+        await AssertFailsAsync(
+            1,
+            "there can be no directory",
+            "receive",
+            AllocatePort(),
+            "--dir",
+            _source["file/inbox"]
+        );
+        await AssertFailsAsync(1, "there is no file 'missing'", "send", "127.0.0.1:9", "missing");
+        Directory.CreateDirectory(_source["empty"]);
+        await AssertFailsAsync(1, "there is no file in", "send", "127.0.0.1:9", _source["empty"]);
+        await AssertFailsAsync(2, "--dir must name a folder", "receive", AllocatePort(), "--dir", "");
+        await AssertFailsAsync(2, "would send to itself", "relay", port, $"127.0.0.1:{port}");
+        await AssertFailsAsync(2, "put --all before several files", "send", "127.0.0.1:9", "a", "b", "c");
+        await AssertFailsAsync(2, "it leads to another folder", "send", "127.0.0.1:9", _source["file"], "..");
+        await AssertFailsAsync(2, "see ", "send", "127.0.0.1", "a");
+        await AssertFailsAsync(2, "see ", "receive", "70000");
+    }
+
+    private static async Task AssertFailsAsync(int expectedExitCode, string expectedError, params string[] arguments)
+    {
+        await using var process = TransferProcess.Start(arguments);
+        var (exitCode, output, errors) = await process.WaitForResultAsync();
+        Assert.Equal((expectedExitCode, 0), (exitCode, output.Count));
+        Assert.Contains(expectedError, Assert.Single(errors), StringComparison.Ordinal);
+    }
+
+    private static string AllocatePort() => $"{FreePorts.AllocateUdp()}";
+
+    private static async Task SendWithPythonClientAsync(string port, string path, string name)
+    {
+        await using var client = TransferProcess.StartPythonPeer("client", $"127.0.0.1:{port}", path, name);
+        var (exitCode, output, errors) = await client.WaitForResultAsync();
+        Assert.True(exitCode == 0, string.Join('\n', errors));
+        Assert.Equal("sent", Assert.Single(output));
+    }
+
+    private async Task<TestProcess> StartReceiverAsync(string port)
+    {
+        var receiver = TransferProcess.Start("receive", port, "--dir", _destination.Path);
+        await receiver.WaitForOutputLineAsync(line => line == ReadyLine);
+        return receiver;
+    }
+
+    private string CreateRandomFile(string name, int size)
+    {
+        File.WriteAllBytes(_source[name], RandomNumberGenerator.GetBytes(size));
+        return _source[name];
+    }
+}

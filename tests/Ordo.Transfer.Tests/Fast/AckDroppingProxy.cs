@@ -1,0 +1,98 @@
+using System.Net;
+using System.Net.Sockets;
+using Ordo.Transfer.Core.Wire;
+
+namespace Ordo.Transfer.Tests.Fast;
+
+/// <summary>
+/// Stands between a sender and a receiver. Until it is mended no acknowledgement passes, so that the sender hears of
+/// nothing that is stored; then the session is declared to be gone, as after a break that the sender has not waited
+/// for.
+/// </summary>
+internal sealed class AckDroppingProxy : IDisposable
+{
+    private readonly IPEndPoint _server;
+    private readonly Socket _senderSide = OpenSocket();
+    private readonly Socket _receiverSide = OpenSocket();
+    private readonly Thread _thread;
+    private EndPoint? _client;
+    private ulong _sessionId;
+    private volatile bool _isHealed;
+    private volatile bool _isStopped;
+
+    public AckDroppingProxy(IPEndPoint server)
+    {
+        _server = server;
+        _thread = new Thread(Run);
+        _thread.Start();
+    }
+
+    public IPEndPoint LocalEndPoint => (IPEndPoint)_senderSide.LocalEndPoint!;
+
+    /// <summary>Ends the session, and lets everything pass from then on.</summary>
+    public void Heal() => _isHealed = true;
+
+    public void Dispose()
+    {
+        _isStopped = true;
+        _thread.Join();
+        _senderSide.Dispose();
+        _receiverSide.Dispose();
+    }
+
+    private static Socket OpenSocket()
+    {
+        var socket = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp)
+        {
+            ReceiveBufferSize = 4 << 20,
+        };
+        socket.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+        return socket;
+    }
+
+    private void Run()
+    {
+        const int PollMicroseconds = 1_000;
+        var buffer = new byte[65_536];
+        var wasHealed = false;
+        while (!_isStopped)
+        {
+            if (_isHealed && !wasHealed)
+            {
+                wasHealed = true;
+                _senderSide.SendTo(CreateUnknownSessionDatagram(), _client!);
+            }
+
+            var ready = new List<Socket> { _senderSide, _receiverSide };
+            Socket.Select(ready, null, null, PollMicroseconds);
+            foreach (var socket in ready)
+            {
+                EndPoint from = new IPEndPoint(IPAddress.Any, 0);
+                Forward(socket, buffer.AsSpan(0, socket.ReceiveFrom(buffer, ref from)), from);
+            }
+        }
+    }
+
+    private void Forward(Socket socket, ReadOnlySpan<byte> datagram, EndPoint from)
+    {
+        Assert.True(DatagramHeader.TryRead(datagram, out var header));
+        if (socket == _senderSide)
+        {
+            _client = from;
+            _sessionId = header.Kind == DatagramKind.Data && !_isHealed ? header.SessionId : _sessionId;
+            _receiverSide.SendTo(datagram, SocketFlags.None, _server);
+        }
+        else if (_isHealed || header.Kind == DatagramKind.Accept)
+        {
+            _senderSide.SendTo(datagram, SocketFlags.None, _client!);
+        }
+    }
+
+    private byte[] CreateUnknownSessionDatagram()
+    {
+        var datagram = new byte[DatagramHeader.Size];
+        new DatagramHeader(DatagramKind.UnknownSession, _sessionId, PacketNumber: 0).Write(datagram);
+        DatagramHeader.WriteCrc(datagram);
+        return datagram;
+    }
+}

@@ -1,0 +1,478 @@
+using System.Security.Cryptography;
+using Ordo.Primitives;
+using Ordo.Transfer.Core;
+using Ordo.Transfer.Core.Classic;
+using Ordo.Transfer.Core.Records;
+using Ordo.Transfer.Core.Wire;
+using Ordo.Transfer.Receiving;
+using Ordo.Transfer.Receiving.Fast;
+using Ordo.Transfer.Storage;
+
+namespace Ordo.Transfer.Tests.Fast;
+
+/// <summary>What strangers can do to a receiver: nothing that others notice.</summary>
+public sealed class FastReceiverRobustnessTests : IDisposable
+{
+    private readonly RecordingUdpPort _port = new();
+    private readonly TransferDirectories _directories = new();
+    private readonly FastReceiver _receiver;
+    private int _rejectionCount;
+    private int _storedCount;
+    private Instant _now = new(1_000_000);
+
+    public FastReceiverRobustnessTests() =>
+        _receiver = new FastReceiver(
+            _port,
+            Inbox.Open(new InboxOptions(_directories.Destination)),
+            new FakeReceiverReporter(
+                () => Interlocked.Increment(ref _rejectionCount),
+                () => Interlocked.Increment(ref _storedCount)
+            ),
+            new FastReceiverOptions()
+        );
+
+    [Fact]
+    public void Response_is_never_larger_than_the_request()
+    {
+        foreach (
+            var size in (int[])
+                [
+                    1,
+                    20,
+                    DatagramHeader.Size,
+                    100,
+                    300,
+                    HandshakeRequest.MinSize - 1,
+                    HandshakeRequest.MinSize,
+                    1_232,
+                    65_507,
+                ]
+        )
+        {
+            foreach (var kind in Enum.GetValues<DatagramKind>())
+            {
+                _port.SentDatagrams.Clear();
+                Receive(new Peer(7, 7), CreateHandshakeDatagram(size, kind, (ulong)size));
+                Assert.True(_port.SentDatagrams.Sum(sent => sent.Datagram.Length) <= size, $"{kind} of {size} bytes");
+            }
+        }
+    }
+
+    [Fact]
+    public void Half_open_sessions_are_capped_and_expire()
+    {
+        SendHandshakes(20_000);
+        Assert.Equal(HalfOpenSessions.MaxEntries, _receiver.SessionCount);
+        _now += TimeSpan.FromMinutes(1);
+        _receiver.Tick(_now);
+        Assert.Equal(0, _receiver.SessionCount);
+        Assert.Equal(Instant.DistantFuture, _receiver.Deadline);
+    }
+
+    [Fact]
+    public void Handshake_flood_does_not_lock_out_a_real_sender()
+    {
+        const int HandshakesPerRoundTrip = 15_000;
+        SendHandshakes(HandshakesPerRoundTrip);
+        var sessionId = OpenSession();
+        SendHandshakes(HandshakesPerRoundTrip);
+        _port.SentDatagrams.Clear();
+        Receive(new Peer(7, 7), CreateDataDatagram(sessionId, 0, 0, 0));
+        _receiver.Tick(_now);
+        Assert.True(DatagramHeader.TryRead(Assert.Single(_port.SentDatagrams).Datagram, out var response));
+        Assert.Equal(DatagramKind.Ack, response.Kind);
+    }
+
+    [Fact]
+    public void Repeated_handshake_gets_the_same_session_and_a_new_packet_number()
+    {
+        var sessionId = OpenSession();
+        Assert.Equal(sessionId, OpenSession());
+        Receive(new Peer(7, 7), CreateDataDatagram(sessionId, 0, 0, 0));
+        _receiver.Tick(_now);
+        Assert.Equal(sessionId, OpenSession());
+        Assert.Equal(1, _receiver.SessionCount);
+        Assert.Equal(
+            [0UL, 1UL, 2UL, 3UL],
+            _port.SentDatagrams.Select(sent =>
+                DatagramHeader.TryRead(sent.Datagram, out var header) ? header.PacketNumber : ulong.MaxValue
+            )
+        );
+    }
+
+    [Fact]
+    public void Frees_the_memory_of_an_ended_session_without_further_traffic()
+    {
+        var initialMemory = _receiver.AvailableMemory;
+        Receive(new Peer(7, 7), CreateDataDatagram(OpenSession(), 0, 0, 0));
+        Assert.InRange(_receiver.AvailableMemory, 0, initialMemory - 1);
+        while (_receiver.AvailableMemory < initialMemory)
+        {
+            Assert.NotEqual(Instant.DistantFuture, _receiver.Deadline);
+            _now = Instant.Max(_now, _receiver.Deadline);
+            _receiver.Tick(_now);
+            Thread.Yield();
+        }
+
+        _now += TimeSpan.FromSeconds(5);
+        _receiver.Tick(_now);
+        Assert.Equal(Instant.DistantFuture, _receiver.Deadline);
+    }
+
+    [Fact]
+    public void Shutdown_does_not_wait_for_a_stalled_disk()
+    {
+        using var workerBlocked = new ManualResetEventSlim();
+        using var resumeWorker = new ManualResetEventSlim();
+        var isReported = false;
+        var receiver = new FastReceiver(
+            _port,
+            Inbox.Open(new InboxOptions(_directories.Destination)),
+            new FakeReceiverReporter(() => isReported = true, BlockWorker),
+            new FastReceiverOptions { ShutdownTimeout = TimeSpan.FromMilliseconds(20) }
+        );
+        receiver.Receive(
+            _now,
+            new Peer(7, 7),
+            CreateHandshakeDatagram(HandshakeRequest.MinSize, DatagramKind.Handshake, 1)
+        );
+        Assert.True(DatagramHeader.TryRead(_port.SentDatagrams[^1].Datagram, out var header));
+        receiver.Receive(_now, new Peer(7, 7), CreateDataDatagram(header.SessionId, 0, 0, 0, CreateEmptyFileRecords()));
+        receiver.Tick(_now);
+        workerBlocked.Wait(TestContext.Current.CancellationToken);
+        receiver.Dispose();
+        resumeWorker.Set();
+        Assert.True(isReported);
+
+        void BlockWorker()
+        {
+            workerBlocked.Set();
+            resumeWorker.Wait();
+        }
+    }
+
+    [Fact]
+    public void Survives_boundary_packet_numbers_and_offsets()
+    {
+        ulong[] boundaryValues =
+        [
+            0,
+            1,
+            63,
+            64,
+            8_127,
+            8_128,
+            8_191,
+            8_192,
+            8_254,
+            1UL << 61,
+            (1UL << 62) - 1,
+            1UL << 62,
+            long.MaxValue,
+            ulong.MaxValue,
+        ];
+        var sessionId = OpenSession();
+        foreach (var packetNumber in boundaryValues)
+        {
+            foreach (var leastUnacked in boundaryValues)
+            {
+                foreach (var offset in boundaryValues)
+                {
+                    Receive(new Peer(7, 7), CreateDataDatagram(sessionId, packetNumber, leastUnacked, offset));
+                    _now += TimeSpan.FromMilliseconds(1);
+                    _receiver.Tick(_now);
+                }
+            }
+        }
+    }
+
+    [Fact]
+    public void Many_accepted_handshakes_do_not_exceed_the_memory_limit()
+    {
+        var sessionIds = Enumerable.Range(0, 200).Select(i => OpenSession((ushort)(i + 1))).ToList();
+        foreach (var (i, sessionId) in sessionIds.Index())
+        {
+            Receive(new Peer(7, (ushort)(i + 1)), CreateDataDatagram(sessionId, 0, 0, 0));
+        }
+
+        Assert.InRange(_receiver.AvailableMemory, 0, new FastReceiverOptions().MemoryLimit);
+    }
+
+    [Fact]
+    public void Establishes_exactly_MaxSessionsByMemory_sessions()
+    {
+        for (ushort port = 1; port < 1000; port++)
+        {
+            Receive(new Peer(7, port), CreateHandshakeDatagram(HandshakeRequest.MinSize, DatagramKind.Handshake, 1));
+            Assert.True(DatagramHeader.TryRead(_port.SentDatagrams[^1].Datagram, out var header));
+            if (header.Kind == DatagramKind.Reject)
+            {
+                break;
+            }
+
+            Receive(new Peer(7, port), CreateDataDatagram(header.SessionId, 0, 0, 0));
+        }
+
+        Assert.Equal(new FastReceiverOptions().MaxSessionsByMemory, _receiver.EstablishedCount);
+    }
+
+    [Fact]
+    public void Unacknowledged_replies_are_bounded()
+    {
+        var sessionId = OpenSession();
+        var invalidOffers = new ByteWriter();
+        var body = new ByteWriter();
+        new FileOffer(0, "", 1, 0).Write(body);
+        Span<byte> header = stackalloc byte[RecordHeader.Size];
+        new RecordHeader(RecordKind.OfferFile, body.Length).Write(header);
+        while (invalidOffers.Length < 1_000)
+        {
+            invalidOffers.WriteBytes(header);
+            invalidOffers.WriteBytes(body.WrittenSpan);
+        }
+
+        var sentBytes = 0L;
+        for (ulong packetNumber = 0; packetNumber < 2_000; packetNumber++)
+        {
+            Receive(
+                new Peer(7, 7),
+                CreateDataDatagram(sessionId, packetNumber, packetNumber, (ulong)sentBytes, invalidOffers.ToArray())
+            );
+            sentBytes += invalidOffers.Length;
+            _now += TimeSpan.FromMilliseconds(1);
+            _receiver.Tick(_now);
+        }
+
+        _now += TimeSpan.FromMinutes(1);
+        _receiver.Tick(_now);
+        Assert.Equal(0, _receiver.SessionCount);
+        Assert.InRange(_rejectionCount, 1, 1_100);
+    }
+
+    [Fact]
+    public void Random_records_leave_only_valid_and_partial_files_in_the_inbox()
+    {
+        var random = new SeededRandom((ulong)TestSeed.Get());
+        var generator = new RandomRecordGenerator(random);
+        for (ulong round = 0; round < 100; round++)
+        {
+            var port = (ushort)(1 + random.Next(8));
+            SendInRandomChunks(
+                port,
+                OpenSession(port, nonce: 100 + round),
+                generator.GenerateStream(random.Next(8)),
+                random
+            );
+            _now += random.NextInRange(TimeSpan.Zero, TimeSpan.FromSeconds(1));
+            _receiver.Tick(_now);
+        }
+
+        _now += TimeSpan.FromMinutes(1);
+        _receiver.Tick(_now);
+        Assert.Equal(0, _receiver.SessionCount);
+        _receiver.Dispose();
+        Assert.True(
+            _storedCount > 0 && _rejectionCount > 0,
+            $"{_storedCount} files were stored and {_rejectionCount} refused: it goes no deeper."
+        );
+        Assert.Equal(
+            ["here", "there"],
+            Directory
+                .EnumerateFileSystemEntries(System.IO.Path.GetDirectoryName(_directories.Destination)!)
+                .Select(System.IO.Path.GetFileName)
+                .Order(StringComparer.Ordinal)
+        );
+        foreach (var path in Directory.EnumerateFiles(_directories.Destination, "*", SearchOption.AllDirectories))
+        {
+            var name = System.IO.Path.GetRelativePath(_directories.Destination, path);
+            Assert.True(
+                name.EndsWith(".ordo-part", StringComparison.Ordinal)
+                    ? new FileInfo(path).Length < FileOffer.MinResumableSize * 2
+                    : Array.Exists(RandomRecordGenerator.FileNames, knownName =>
+                        name == knownName || name.StartsWith($"{knownName}.", StringComparison.Ordinal)
+                    ),
+                name
+            );
+        }
+    }
+
+    [Fact]
+    public void Random_datagrams_create_no_files()
+    {
+        var random = new SeededRandom((ulong)TestSeed.Get());
+        var sessionId = OpenSession();
+        for (var i = 0; i < 20_000; i++)
+        {
+            var datagram = new byte[random.Next(300)];
+            for (var index = 0; index < datagram.Length; index++)
+            {
+                datagram[index] = (byte)random.NextUInt64();
+            }
+
+            if (datagram.Length >= DatagramHeader.Size)
+            {
+                // Half of them say that they belong to the session, and have the checksum that shows them undamaged.
+                new DatagramHeader(
+                    (DatagramKind)(0xC0 + random.Next(8)),
+                    random.NextBool(0.5) ? sessionId : random.NextUInt64(),
+                    (ulong)random.Next(1 << 20)
+                ).Write(datagram);
+                DatagramHeader.WriteCrc(datagram);
+            }
+
+            Receive(new Peer(7, 7), datagram);
+            _receiver.Tick(_now);
+        }
+
+        _receiver.Dispose();
+        Assert.Empty(Directory.GetFileSystemEntries(_directories.Destination));
+    }
+
+    /// <summary>
+    /// Sends a stream in pieces of any size, some twice, some never and some out of their order, with what else a frame
+    /// has at random.
+    /// </summary>
+    private void SendInRandomChunks(ushort port, ulong sessionId, byte[] stream, SeededRandom random)
+    {
+        var chunks = new List<(int Offset, int Length)>();
+        for (var offset = 0; offset < stream.Length; offset += chunks[^1].Length)
+        {
+            chunks.Add((offset, Math.Min(stream.Length - offset, 1 + random.Next(400))));
+        }
+
+        for (var packetNumber = 0; packetNumber < chunks.Count * 2; packetNumber++)
+        {
+            var (chunkOffset, length) = chunks[random.NextBool(0.7) ? packetNumber / 2 : random.Next(chunks.Count)];
+            var leastUnacked = random.NextBool(0.95) ? 0 : (ulong)random.Next(packetNumber + 10);
+            var offset = random.NextBool(0.98) ? (ulong)chunkOffset : random.NextUInt64() >> random.Next(64);
+            Receive(
+                new Peer(7, port),
+                CreateDataDatagram(
+                    sessionId,
+                    (ulong)(random.NextBool(0.95) ? packetNumber : random.Next(packetNumber + 100)),
+                    leastUnacked,
+                    offset,
+                    stream.AsSpan(chunkOffset, length)
+                )
+            );
+            _receiver.Tick(_now);
+        }
+    }
+
+    /// <summary>Counts what is told of refusals and of files that are stored.</summary>
+    private sealed class FakeReceiverReporter(Action onError, Action? onStored = null) : IReceiverReporter
+    {
+        public void OnReady() { }
+
+        void IReceiverReporter.OnClassicEvent(
+            ClassicSessionEvent sessionEvent,
+            Peer from,
+            ClassicStartMessage start,
+            long received
+        ) { }
+
+        void IReceiverReporter.OnFileStored(Peer from, string requestedName, string name, long size, bool isFastMode) =>
+            onStored?.Invoke();
+
+        void IReceiverReporter.OnFileFailed(
+            FileFailureKind kind,
+            Peer from,
+            string requestedName,
+            long size,
+            string reason
+        )
+        {
+            if (kind == FileFailureKind.Rejected)
+            {
+                onError();
+            }
+        }
+
+        public void Warn(string line) => onError();
+    }
+
+    public void Dispose()
+    {
+        _receiver.Dispose();
+        _port.Dispose();
+        _directories.Dispose();
+    }
+
+    private static byte[] CreateHandshakeDatagram(int size, DatagramKind kind, ulong nonce)
+    {
+        var datagram = new byte[size];
+        if (size > HandshakeRequest.BodyOffset)
+        {
+            new DatagramHeader(kind, SessionId: 5, PacketNumber: 0).Write(datagram);
+            new HandshakeRequest(new Nonce(nonce), IsEncrypted: false).Write(datagram);
+            datagram[HandshakeRequest.BodyOffset] = HandshakeRequest.ProtocolVersion;
+            DatagramHeader.WriteCrc(datagram);
+        }
+
+        return datagram;
+    }
+
+    private static byte[] CreateDataDatagram(
+        ulong sessionId,
+        ulong packetNumber,
+        ulong leastUnacked,
+        ulong offset,
+        params ReadOnlySpan<byte> chunk
+    )
+    {
+        var body = new ByteWriter();
+        body.WriteBool(value: true);
+        body.WriteVarUInt64(leastUnacked);
+        body.WriteVarUInt64(0);
+        body.WriteVarUInt64(offset);
+        body.WriteBytes(chunk);
+        var datagram = new byte[DatagramHeader.Size + body.Length];
+        new DatagramHeader(DatagramKind.Data, sessionId, packetNumber).Write(datagram);
+        body.WrittenSpan.CopyTo(datagram.AsSpan(DatagramHeader.Size));
+        DatagramHeader.WriteCrc(datagram);
+        return datagram;
+    }
+
+    private ulong OpenSession(ushort port = 7, ulong nonce = 1)
+    {
+        Receive(new Peer(7, port), CreateHandshakeDatagram(HandshakeRequest.MinSize, DatagramKind.Handshake, nonce));
+        Assert.True(DatagramHeader.TryRead(_port.SentDatagrams[^1].Datagram, out var header));
+        Assert.Equal(DatagramKind.Accept, header.Kind);
+        return header.SessionId;
+    }
+
+    private void SendHandshakes(int count)
+    {
+        for (var i = 0; i < count; i++)
+        {
+            Receive(
+                new Peer(8, (ushort)i),
+                CreateHandshakeDatagram(HandshakeRequest.MinSize, DatagramKind.Handshake, (ulong)i)
+            );
+        }
+    }
+
+    /// <summary>The records of a file without content.</summary>
+    private static byte[] CreateEmptyFileRecords()
+    {
+        var records = new ByteWriter();
+        var body = new ByteWriter();
+        new FileOffer(0, "empty", 0, 0).Write(body);
+        AddRecord(RecordKind.OfferFile, body.WrittenSpan);
+        body.Clear();
+        new BeginFileRecord(0, 0).Write(body);
+        AddRecord(RecordKind.BeginFile, body.WrittenSpan);
+        AddRecord(RecordKind.EndFile, SHA256.HashData([]));
+        return records.ToArray();
+
+        void AddRecord(RecordKind kind, ReadOnlySpan<byte> recordBody)
+        {
+            Span<byte> header = stackalloc byte[RecordHeader.Size];
+            new RecordHeader(kind, recordBody.Length).Write(header);
+            records.WriteBytes(header);
+            records.WriteBytes(recordBody);
+        }
+    }
+
+    private void Receive(Peer from, byte[] datagram) => _receiver.Receive(_now, from, datagram);
+}

@@ -1,0 +1,98 @@
+using System.Collections.Concurrent;
+using System.Security.Cryptography;
+using Ordo.Transfer.Core;
+using Ordo.Transfer.Core.Classic;
+using Ordo.Transfer.Core.Records;
+using Ordo.Transfer.Receiving;
+using Ordo.Transfer.Receiving.Fast;
+using Ordo.Transfer.Sending.Fast;
+using Ordo.Transfer.Storage;
+
+namespace Ordo.Transfer.Tests.Fast;
+
+/// <summary>
+/// The files of a session of one sender, with their thread, and no network before them: records go into the stream,
+/// replies come out.
+/// </summary>
+internal sealed class IncomingFileWorkerHarness : IReceiverReporter, IDisposable
+{
+    /// <summary>How long anything may take: the machine does much else.</summary>
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromMinutes(1);
+
+    private readonly StreamRingBuffer _buffer = new(1 << 20);
+    private readonly BlockingCollection<FileReply> _replies = [];
+    private readonly IncomingFileWorker _worker;
+    private readonly Thread _thread;
+
+    public IncomingFileWorkerHarness(Inbox inbox, PartialFileLocks? locks = null)
+    {
+        _worker = new IncomingFileWorker(
+            new Peer(7, 7),
+            _buffer,
+            inbox,
+            locks ?? new PartialFileLocks(),
+            this,
+            _replies.Add
+        );
+        Records = new RecordWriter(_buffer, () => { });
+        _thread = new Thread(_worker.Run);
+        _thread.Start();
+    }
+
+    public RecordWriter Records { get; }
+
+    public ConcurrentQueue<string> Errors { get; } = new();
+
+    /// <summary>Is called when a file is stored.</summary>
+    public Action FileStoredCallback { get; init; } = () => { };
+
+    public bool IsFaulted => _worker.IsFaulted;
+
+    public static byte[] ComputeDigest(byte[] content) => SHA256.HashData(content);
+
+    /// <summary>The next thing that the receiver says.</summary>
+    public FileReply ReadReply() =>
+        _replies.TryTake(out var reply, (int)WaitTimeout.TotalMilliseconds, TestContext.Current.CancellationToken)
+            ? reply
+            : throw new TimeoutException("The receiver says nothing.");
+
+    /// <summary>Sends a file after its offer.</summary>
+    public void SendFile(int fileIndex, byte[] content)
+    {
+        Records.Write(new BeginFileRecord(fileIndex, StartOffset: 0));
+        Records.WriteContent(content);
+        Records.WriteEndFile(ComputeDigest(content));
+    }
+
+    /// <summary>Waits until it has ended by itself.</summary>
+    public void WaitForExit() => Assert.True(_thread.Join(WaitTimeout), "It does not end.");
+
+    public void OnReady() { }
+
+    public void OnClassicEvent(
+        ClassicSessionEvent sessionEvent,
+        Peer from,
+        ClassicStartMessage start,
+        long received
+    ) { }
+
+    public void OnFileStored(Peer from, string requestedName, string name, long size, bool isFastMode) =>
+        FileStoredCallback();
+
+    public void OnFileFailed(FileFailureKind kind, Peer from, string requestedName, long size, string reason)
+    {
+        if (kind != FileFailureKind.Interrupted)
+        {
+            Errors.Enqueue(kind.FormatMessage(from, requestedName, reason));
+        }
+    }
+
+    public void Warn(string line) => Errors.Enqueue(line);
+
+    public void Dispose()
+    {
+        _buffer.Close();
+        _thread.Join();
+        _replies.Dispose();
+    }
+}

@@ -1,0 +1,201 @@
+using Ordo.Primitives;
+using Ordo.Transfer.Core.Records;
+using Ordo.Transfer.Receiving.Fast;
+using Ordo.Transfer.Storage;
+
+namespace Ordo.Transfer.Tests.Fast;
+
+/// <summary>What the records of a session make of the directory.</summary>
+public sealed class IncomingFileWorkerTests : IDisposable
+{
+    private static readonly byte[] Content = [.. Enumerable.Range(0, 100).Select(i => (byte)i)];
+
+    private readonly TemporaryFolder _directory = new();
+
+    public void Dispose() => _directory.Dispose();
+
+    [Fact]
+    public void Reserves_disk_space_only_for_the_remaining_bytes()
+    {
+        var inbox = OpenInbox();
+        using var file = IncomingFile.TryCreate(
+            inbox,
+            new PartialFileLocks(),
+            new FileOffer(0, "a", 100, 0),
+            () => false,
+            out _,
+            out _
+        )!;
+        Assert.Equal(100, inbox.DiskSpace.ReservedBytes);
+        file.Begin(0);
+        file.Write(new byte[60]);
+        Assert.Equal(40, inbox.DiskSpace.ReservedBytes);
+        file.Dispose();
+        Assert.Equal(0, inbox.DiskSpace.ReservedBytes);
+    }
+
+    [Fact]
+    public void Reserves_the_full_size_when_a_resumable_file_restarts_from_zero()
+    {
+        var inbox = OpenInbox();
+        var offer = new FileOffer(0, "a", 2 * FileOffer.MinResumableSize, 0);
+        File.WriteAllBytes(
+            inbox.GetPartialPath("a", IncomingFile.ComputeIdentityHash(new FileIdentity("a", offer.Size, 0))),
+            new byte[1_000]
+        );
+        using var file = IncomingFile.TryCreate(inbox, new PartialFileLocks(), offer, () => false, out _, out _)!;
+        file.Resume();
+        Assert.Equal(1_000, file.ResumeOffset);
+        Assert.Equal(offer.Size - 1_000, inbox.DiskSpace.ReservedBytes);
+        file.Begin(0);
+        Assert.Equal(offer.Size, inbox.DiskSpace.ReservedBytes);
+    }
+
+    [Fact]
+    public void Rejects_an_unusable_path_before_its_content_and_continues()
+    {
+        File.WriteAllText(_directory["docs"], "a file");
+        using var session = new IncomingFileWorkerHarness(OpenInbox());
+        session.Records.Write(new FileOffer(0, "docs/a", Content.Length, 0));
+        session.Records.Write(new BeginFileRecord(0, StartOffset: 0));
+        Assert.Equal(FileReplyKind.Rejected, session.ReadReply().Kind);
+        session.Records.Write(new FileOffer(1, "b/c", Content.Length, 0));
+        session.SendFile(1, Content);
+        Assert.Equal(FileReplyKind.Stored, session.ReadReply().Kind);
+        Assert.Equal(["b", "docs"], _directory.EntryNames);
+    }
+
+    [Fact]
+    public void Rejection_does_not_reveal_the_inbox_path_to_the_sender()
+    {
+        var inbox = Inbox.Open(new InboxOptions(_directory["gone"]));
+        Directory.Delete(_directory["gone"]);
+        using var session = new IncomingFileWorkerHarness(inbox);
+        session.Records.Write(new FileOffer(0, "a", Content.Length, 0));
+        Assert.Equal("its directory is not there", session.ReadReply().Text);
+        Assert.Contains(session.Errors, line => line.Contains("not there any more", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void Unexpected_exception_faults_the_session_and_is_reported()
+    {
+        using var session = new IncomingFileWorkerHarness(OpenInbox())
+        {
+            FileStoredCallback = () => throw new InvalidOperationException("unforeseen"),
+        };
+        session.Records.Write(new FileOffer(0, "a", Content.Length, 0));
+        session.SendFile(0, Content);
+        session.WaitForExit();
+        Assert.True(session.IsFaulted);
+        Assert.Contains("unforeseen", Assert.Single(session.Errors), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Uses_another_partial_file_if_another_receiver_holds_the_lock()
+    {
+        var largeContent = new byte[FileOffer.MinResumableSize];
+        largeContent[^1] = 1;
+        var identity = IncomingFile.ComputeIdentityHash(new FileIdentity("a", largeContent.Length, 0));
+        using var lockedPartial = OpenInbox().TryResumePartial("a", identity)!;
+        lockedPartial.Write(0, "theirs"u8);
+        using var session = new IncomingFileWorkerHarness(OpenInbox());
+        session.Records.Write(new FileOffer(0, "a", largeContent.Length, 0));
+        Assert.Equal(0, session.ReadReply().StartOffset);
+        session.SendFile(0, largeContent);
+        Assert.Equal(FileReplyKind.Stored, session.ReadReply().Kind);
+        Assert.Equal(largeContent, File.ReadAllBytes(_directory["a"]));
+        Assert.Equal(6, lockedPartial.Length);
+    }
+
+    [Fact]
+    public void Each_file_stored_by_an_earlier_session_satisfies_one_repeated_offer()
+    {
+        var locks = new PartialFileLocks();
+        using (var first = new IncomingFileWorkerHarness(OpenInbox(), locks))
+        {
+            foreach (var suffix in new[] { "", ".1" })
+            {
+                first.Records.Write(new FileOffer(0, "a", Content.Length, 0));
+                first.SendFile(0, Content);
+                Assert.Equal(suffix, first.ReadReply().Text);
+            }
+        }
+
+        using var second = new IncomingFileWorkerHarness(OpenInbox(), locks);
+        foreach (var suffix in new[] { ".1", "" })
+        {
+            second.Records.Write(CreateOfferWithDigest("a", Content));
+            Assert.Equal(
+                new FileReply(FileReplyKind.Stored, 0, Text: suffix),
+                second.ReadReply() with
+                {
+                    Digest = default,
+                }
+            );
+        }
+
+        second.Records.Write(CreateOfferWithDigest("a", Content));
+        Assert.Equal(FileReplyKind.Proceed, second.ReadReply().Kind);
+        second.SendFile(0, Content);
+        Assert.Equal(".2", second.ReadReply().Text);
+    }
+
+    [Fact]
+    public void Offer_with_an_overlong_path_is_invalid()
+    {
+        var writer = new ByteWriter();
+        new FileOffer(0, new string('a', FileOffer.MaxPathBytes + 1), 1, 0).Write(writer);
+        Assert.Null(FileOffer.TryRead(writer.WrittenSpan));
+        writer.Clear();
+        new FileOffer(0, new string('a', FileOffer.MaxPathBytes), 1, 0).Write(writer);
+        Assert.NotNull(FileOffer.TryRead(writer.WrittenSpan));
+    }
+
+    [Fact]
+    public void Aborted_file_leaves_no_partial_file()
+    {
+        using var session = new IncomingFileWorkerHarness(OpenInbox());
+        session.Records.Write(new FileOffer(0, "a", FileOffer.MinResumableSize, 0));
+        Assert.Equal(FileReplyKind.Proceed, session.ReadReply().Kind);
+        session.Records.Write(new BeginFileRecord(0, StartOffset: 0));
+        session.Records.WriteContent(Content);
+        session.Records.Write(RecordKind.AbortFile, []);
+        session.Records.Write(RecordKind.EndSession, []);
+        Assert.Equal(FileReplyKind.SessionEnded, session.ReadReply().Kind);
+        Assert.Empty(_directory.EntryNames);
+    }
+
+    [Fact]
+    public void Requests_the_content_if_the_offered_digest_is_not_stored()
+    {
+        File.WriteAllBytes(_directory["a"], [.. Content.Reverse()]);
+        using var session = new IncomingFileWorkerHarness(OpenInbox());
+        session.Records.Write(CreateOfferWithDigest("a", Content));
+        Assert.Equal(FileReplyKind.Proceed, session.ReadReply().Kind);
+        session.SendFile(0, Content);
+        Assert.Equal(".1", session.ReadReply().Text);
+    }
+
+    [Fact]
+    public void Superseded_session_stores_no_more_files()
+    {
+        var locks = new PartialFileLocks();
+        using var first = new IncomingFileWorkerHarness(OpenInbox(), locks);
+        first.Records.Write(CreateOfferWithDigest("a", Content));
+        Assert.Equal(FileReplyKind.Proceed, first.ReadReply().Kind);
+        using var second = new IncomingFileWorkerHarness(OpenInbox(), locks);
+        second.Records.Write(CreateOfferWithDigest("a", Content));
+        Assert.Equal(FileReplyKind.Proceed, second.ReadReply().Kind);
+        first.SendFile(0, Content);
+        first.WaitForExit();
+        Assert.Empty(_directory.EntryNames);
+        second.SendFile(0, Content);
+        Assert.Equal(FileReplyKind.Stored, second.ReadReply().Kind);
+        Assert.Equal(["a"], _directory.EntryNames);
+    }
+
+    private static FileOffer CreateOfferWithDigest(string path, byte[] content) =>
+        new(0, path, content.Length, 0, IncomingFileWorkerHarness.ComputeDigest(content));
+
+    private Inbox OpenInbox(InboxOptions? options = null) => Inbox.Open(options ?? new InboxOptions(_directory.Path));
+}

@@ -1,0 +1,56 @@
+using Ordo.Transfer.Sending;
+
+namespace Ordo.Transfer.Tests.Fast;
+
+/// <summary>What the sender has not heard of when the network breaks is stored once.</summary>
+public sealed class NetworkOutageTests : IDisposable
+{
+    private const int FileCount = 400;
+
+    private readonly TransferDirectories _directories = new();
+    private readonly SendItem[] _items;
+
+    public NetworkOutageTests() =>
+        _items = [
+            .. Enumerable
+                .Range(0, FileCount)
+                .Select(i => new SendItem(_directories.CreateRandomFile($"{i}", 50 + i), $"{i}")),
+        ];
+
+    public void Dispose() => _directories.Dispose();
+
+    [Fact]
+    public async Task Network_outage_does_not_store_any_file_twice()
+    {
+        using var receiver = new FastReceiverFixture(_directories.Destination);
+        using var proxy = new AckDroppingProxy(receiver.LocalEndPoint);
+        using var sender = new FastSenderHarness(proxy.LocalEndPoint, _items);
+        var sendTask = sender.RunAsync();
+        await WaitForStoredFilesAsync(receiver);
+        proxy.Heal();
+        await sendTask.WaitAsync(TestContext.Current.CancellationToken);
+        AssertEachFileStoredOnce(sender);
+    }
+
+    private static Task WaitForStoredFilesAsync(FastReceiverFixture receiver)
+    {
+        const int MinStoredFiles = 40; // Half of what the first datagrams of a session bring.
+        return Eventually.TrueAsync("some files are stored", () => receiver.StoredNames.Count >= MinStoredFiles);
+    }
+
+    private void AssertEachFileStoredOnce(FastSenderHarness sender)
+    {
+        Assert.Equal(
+            _items.Select(item => item.Name).Order(StringComparer.Ordinal),
+            Directory
+                .GetFileSystemEntries(_directories.Destination)
+                .Select(path => System.IO.Path.GetFileName(path))
+                .Order(StringComparer.Ordinal)
+        );
+        Assert.All(_items.Index(), item =>
+        {
+            _directories.AssertSameContent(item.Item.Name, item.Item.Name);
+            Assert.Equal(item.Item.Name, sender.Results.GetStoredName(item.Index));
+        });
+    }
+}

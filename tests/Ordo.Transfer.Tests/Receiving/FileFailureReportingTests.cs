@@ -1,0 +1,57 @@
+using System.Net;
+using Ordo.Transfer.Receiving;
+using Ordo.Transfer.Relay;
+using Ordo.Transfer.Sending;
+using Ordo.Transfer.Storage;
+using Ordo.Transfer.Tests.Fast;
+
+namespace Ordo.Transfer.Tests.Receiving;
+
+/// <summary>Files of the fast mode that are not stored are told, each by its name.</summary>
+public sealed class FileFailureReportingTests : IDisposable
+{
+    private readonly TransferDirectories _directories = new();
+
+    public void Dispose() => _directories.Dispose();
+
+    [Fact]
+    public void Reports_rejected_files()
+    {
+        using var receiver = new FastReceiverFixture(
+            _directories.Destination,
+            inboxOptions: new InboxOptions(_directories.Destination) { MaxFileSize = 10 }
+        );
+        Fast.FastSenderHarness.Run(receiver.LocalEndPoint, CreateItem("a", 10), CreateItem("large", 11));
+        Assert.Equal([(FileFailureKind.Rejected, "large")], receiver.FailedFiles);
+        Assert.Equal(["a"], receiver.StoredNames);
+    }
+
+    [Fact]
+    public async Task Reports_files_interrupted_by_a_stopped_sender()
+    {
+        using var receiver = new FastReceiverFixture(_directories.Destination);
+        using var throttledRelay = new RelayThread(
+            new RelayOptions(new IPEndPoint(IPAddress.Loopback, 0), receiver.LocalEndPoint)
+            {
+                BytesPerSecond = 1_000_000,
+            }
+        );
+        using (
+            var sender = new Fast.FastSenderHarness(
+                throttledRelay.LocalEndPoint,
+                [CreateItem("a", 20_000_000), CreateItem("b", 10)],
+                stopAtThreshold: true
+            )
+        )
+        {
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(sender.RunAsync);
+        }
+
+        receiver.Dispose();
+        Assert.Contains((FileFailureKind.Interrupted, "a"), receiver.FailedFiles);
+        Assert.All(receiver.FailedFiles, file => Assert.Equal(FileFailureKind.Interrupted, file.Kind));
+        Assert.Empty(receiver.StoredNames);
+    }
+
+    private SendItem CreateItem(string name, int size) => new(_directories.CreateRandomFile(name, size), name);
+}

@@ -1,0 +1,117 @@
+using System.Net.Sockets;
+using Ordo.CommandLine;
+using Ordo.Transfer.Sending;
+
+namespace Ordo.Transfer.Tests.Sending;
+
+public sealed class SendItemCollectorTests : IDisposable
+{
+    private readonly TemporaryFolder _source = new();
+
+    public void Dispose() => _source.Dispose();
+
+    [Fact]
+    public void Lists_folder_files_sorted_and_prefixed_with_the_folder_name()
+    {
+        var folder = CreateFolder("music", "b", "a", "deep/c");
+        Assert.Equal(
+            ["music/a", "music/b", "music/deep/c"],
+            SendItemCollector.FromArguments([folder], all: true).Select(item => item.Name)
+        );
+        Assert.Equal(
+            ["other/a", "other/b", "other/deep/c"],
+            SendItemCollector.FromArguments([folder, "other"], all: false).Select(item => item.Name)
+        );
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Rejects_a_folder_without_files(bool all)
+    {
+        Directory.CreateDirectory(_source["empty/in/it"]);
+        Assert.Equal(
+            $"there is no file in '{_source["empty"]}': put one there, or leave the folder out.",
+            GetFailureMessage([_source["empty"]], all)
+        );
+    }
+
+    [Fact]
+    public void Rejects_more_files_than_the_session_limit()
+    {
+        var folder = CreateFolder("many", "1", "2", "3");
+        Assert.Contains(
+            "these are 3 files, and one session takes 2",
+            Assert
+                .Throws<CommandException>(() => SendItemCollector.FromArguments([folder], all: true, maxFiles: 2))
+                .Message,
+            StringComparison.Ordinal
+        );
+        Assert.Equal(3, SendItemCollector.FromArguments([folder], all: true, maxFiles: 3).Count);
+    }
+
+    [Fact]
+    public void Skips_special_files_in_folders_and_rejects_them_as_arguments()
+    {
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "the type of a file is asked of Linux");
+        var folder = CreateFolder("mixed", "file");
+        File.CreateSymbolicLink(_source["mixed/link"], _source["mixed/file"]);
+        using var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+        socket.Bind(new UnixDomainSocketEndPoint(_source["mixed/socket"]));
+        Assert.Equal(["mixed/file"], SendItemCollector.FromArguments([folder], all: true).Select(item => item.Name));
+        Assert.Equal(
+            _source["mixed/link"],
+            Assert.Single(SendItemCollector.FromArguments([_source["mixed/link"]], all: false)).Path
+        );
+        Assert.StartsWith(
+            $"'{_source["mixed/socket"]}' is no regular file",
+            GetFailureMessage([_source["mixed/socket"]], all: false),
+            StringComparison.Ordinal
+        );
+        Assert.StartsWith(
+            "'/dev/null' is no regular file",
+            GetFailureMessage(["/dev/null"], all: true),
+            StringComparison.Ordinal
+        );
+    }
+
+    [Fact]
+    public void Rejects_a_missing_file()
+    {
+        Assert.Equal("there is no file ''.", GetFailureMessage([""], all: false));
+        Assert.Equal($"there is no file '{_source["missing"]}'.", GetFailureMessage([_source["missing"]], all: true));
+    }
+
+    [Fact]
+    public void Classic_name_is_the_last_component_for_folder_items_and_long_paths()
+    {
+        var component = new string('n', 200);
+        Assert.Equal("a/b", new SendItem("x", "a/b").ClassicName);
+        Assert.Equal("b", new SendItem("x", "a/b", IsFromFolder: true).ClassicName);
+        Assert.Equal(component, new SendItem("x", $"{component}/{component}/{component}").ClassicName);
+    }
+
+    private static string GetFailureMessage(string[] arguments, bool all) =>
+        Assert.Throws<CommandException>(() => SendItemCollector.FromArguments(arguments, all)).Message;
+
+    private string CreateFolder(string folder, params string[] files)
+    {
+        foreach (var file in files)
+        {
+            var path = _source[$"{folder}/{file}"];
+            Directory.CreateDirectory(Path.GetDirectoryName(path)!);
+            File.WriteAllText(path, file);
+        }
+
+        return _source[folder];
+    }
+
+    [Fact]
+    public void Unknown_option_is_a_usage_error()
+    {
+        var exception = Assert.Throws<CommandException>(() =>
+            SendItemCollector.FromArguments(["file", "--bogus"], all: false)
+        );
+        Assert.Equal(CommandException.UsageExitCode, exception.ExitCode);
+    }
+}

@@ -1,0 +1,183 @@
+using System.Diagnostics;
+using Ordo.Transfer.Storage;
+
+namespace Ordo.Transfer.Tests.Storage;
+
+/// <summary>The thread that writes received files.</summary>
+public sealed class BackgroundFileWriterTests : IDisposable
+{
+    private readonly TemporaryFolder _directory = new();
+    private readonly SemaphoreSlim _resultAvailable = new(0);
+
+    public void Dispose()
+    {
+        _directory.Dispose();
+        _resultAvailable.Dispose();
+    }
+
+    [Fact]
+    public async Task Writes_a_file_under_its_final_name()
+    {
+        using var writer = new BackgroundFileWriter(Inbox.Open(new InboxOptions(_directory.Path)), () =>
+            _resultAvailable.Release()
+        );
+        Assert.True(writer.TryBegin(1, "a"));
+        Assert.True(writer.TryWrite(1, "ab"u8));
+        Assert.True(writer.TryWrite(1, "c"u8));
+        writer.Finish(1, "a");
+        Assert.Equal(new FileWriteResult(1, "a", null), await WaitForResultAsync(writer));
+        Assert.Equal("abc", File.ReadAllText(_directory["a"]));
+    }
+
+    [Fact]
+    public void Unfinished_files_leave_nothing_after_dispose()
+    {
+        using (
+            var writer = new BackgroundFileWriter(Inbox.Open(new InboxOptions(_directory.Path)), () =>
+                _resultAvailable.Release()
+            )
+        )
+        {
+            Assert.True(writer.TryBegin(1, "a"));
+            Assert.True(writer.TryBegin(2, "b"));
+            writer.TryWrite(2, "x"u8);
+            Assert.True(writer.TryBegin(3, "c"));
+            writer.TryWrite(3, "x"u8);
+            writer.Discard(3);
+        }
+
+        Assert.Empty(_directory.EntryNames);
+    }
+
+    [Fact]
+    public async Task Write_failure_is_reported_once_and_later_files_succeed()
+    {
+        using var writer = new BackgroundFileWriter(Inbox.Open(new InboxOptions(_directory["gone"])), () =>
+            _resultAvailable.Release()
+        );
+        Directory.Delete(_directory["gone"]);
+        Assert.True(writer.TryBegin(1, "a"));
+        writer.TryWrite(1, "x"u8);
+        writer.TryWrite(1, "y"u8);
+        writer.Finish(1, "a");
+        var failed = await WaitForResultAsync(writer);
+        Assert.Equal((1L, null), (failed.SessionId, failed.Name));
+        Assert.NotNull(failed.Error);
+        Directory.CreateDirectory(_directory["gone"]);
+        Assert.True(writer.TryBegin(2, "b"));
+        writer.Finish(2, "b");
+        Assert.Equal(new FileWriteResult(2, "b", null), await WaitForResultAsync(writer));
+    }
+
+    [Fact]
+    public async Task Removes_stale_partial_files_during_another_transfer()
+    {
+        using var writer = new BackgroundFileWriter(Inbox.Open(new InboxOptions(_directory.Path)), () =>
+            _resultAvailable.Release()
+        );
+        foreach (
+            var (name, age) in ((string, TimeSpan)[])
+                [
+                    (".old.1.ordo-part", InboxOptions.StalePartialFileAge * 2),
+                    (".young.1.ordo-part", InboxOptions.StalePartialFileAge / 2),
+                    ("old", InboxOptions.StalePartialFileAge * 2),
+                ]
+        )
+        {
+            File.WriteAllText(_directory[name], "x");
+            File.SetLastWriteTimeUtc(_directory[name], DateTime.UtcNow - age);
+        }
+
+        Assert.True(writer.TryBegin(1, "a"));
+        Assert.True(writer.TryWrite(1, "x"u8));
+        writer.RemoveStalePartialFiles();
+        writer.Finish(1, "a");
+        Assert.Equal(new FileWriteResult(1, "a", null), await WaitForResultAsync(writer));
+        Assert.Equal([".young.1.ordo-part", "a", "old"], _directory.EntryNames.Order(StringComparer.Ordinal));
+    }
+
+    [Fact]
+    public void Keeps_a_stale_partial_file_while_it_is_open()
+    {
+        var inbox = Inbox.Open(new InboxOptions(_directory.Path));
+        using (var partial = inbox.CreatePartial("a", "1"))
+        {
+            inbox.RemoveStalePartialFiles(DateTime.UtcNow + InboxOptions.StalePartialFileAge);
+            Assert.True(File.Exists(partial.FullPath));
+        }
+
+        inbox.RemoveStalePartialFiles(DateTime.UtcNow + InboxOptions.StalePartialFileAge);
+        Assert.Empty(_directory.EntryNames);
+    }
+
+    [Fact]
+    public void Write_queue_is_bounded_even_for_requests_without_data()
+    {
+        using var resumeWriter = new ManualResetEventSlim();
+        using var writer = new BackgroundFileWriter(Inbox.Open(new InboxOptions(_directory.Path)), resumeWriter.Wait);
+        Assert.True(writer.TryBegin(0, "first"));
+        writer.Finish(0, "first"); // The thread goes no further than to answer for it.
+        var nextSessionId = 1L;
+        while (writer.TryBegin(nextSessionId, "a"))
+        {
+            writer.Discard(nextSessionId++);
+        }
+
+        Assert.InRange(
+            nextSessionId,
+            1_000,
+            BackgroundFileWriter.MaxQueuedBytes / BackgroundFileWriter.RequestOverhead
+        );
+        Assert.False(writer.TryWrite(0, "x"u8));
+        resumeWriter.Set();
+    }
+
+    [Fact]
+    [Tier(TestTier.Integration)]
+    public async Task Full_disk_fails_the_file_and_removes_its_partial_file()
+    {
+        const string MountOptions = "size=1m";
+        Prerequisite.Require(
+            OperatingSystem.IsLinux()
+                && TryRunProcess("mount", "-t", "tmpfs", "-o", MountOptions, "ordo-full", _directory.Path),
+            "permission to mount a file system"
+        );
+        try
+        {
+            using var writer = new BackgroundFileWriter(Inbox.Open(new InboxOptions(_directory.Path)), () =>
+                _resultAvailable.Release()
+            );
+            Assert.True(writer.TryBegin(1, "a"));
+            writer.TryWrite(1, new byte[2 << 20]);
+            writer.Finish(1, "a");
+            var result = await WaitForResultAsync(writer);
+            Assert.Null(result.Name);
+            Assert.Contains("space", result.Error, StringComparison.OrdinalIgnoreCase);
+            Assert.Empty(_directory.EntryNames);
+            Assert.True(writer.TryBegin(2, "b"));
+            writer.TryWrite(2, new byte[1 << 10]);
+            writer.Finish(2, "b");
+            Assert.Equal("b", (await WaitForResultAsync(writer)).Name);
+        }
+        finally
+        {
+            TryRunProcess("umount", _directory.Path);
+        }
+    }
+
+    private static bool TryRunProcess(string fileName, params string[] arguments)
+    {
+        using var process = Process.Start(
+            new ProcessStartInfo(fileName, arguments) { UseShellExecute = false, RedirectStandardError = true }
+        )!;
+        process.WaitForExit();
+        return process.ExitCode == 0;
+    }
+
+    private async Task<FileWriteResult> WaitForResultAsync(BackgroundFileWriter writer)
+    {
+        Assert.True(await _resultAvailable.WaitAsync(TimeSpan.FromMinutes(1), TestContext.Current.CancellationToken));
+        Assert.True(writer.TryDequeueResult(out var result));
+        return result;
+    }
+}

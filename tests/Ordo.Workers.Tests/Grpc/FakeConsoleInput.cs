@@ -1,0 +1,57 @@
+using System.Collections.Concurrent;
+
+namespace Ordo.Workers.Tests.Grpc;
+
+/// <summary>Somebody who types a line when the test says so.</summary>
+internal sealed class FakeConsoleInput : TextReader
+{
+    private readonly Lock _gate = new();
+    private readonly BlockingCollection<string> _lines = [];
+    private TaskCompletionSource _allLinesProcessed = CreateCompletionSource();
+    private int _enteredLineCount;
+    private int _readCallCount;
+
+    /// <summary>Types a line; the reader waits for it.</summary>
+    public void EnterLine(string line)
+    {
+        lock (_gate)
+        {
+            _enteredLineCount++;
+            _allLinesProcessed = CreateCompletionSource();
+        }
+
+        _lines.Add(line);
+    }
+
+    /// <summary>No line follows.</summary>
+    public void Complete() => _lines.CompleteAdding();
+
+    /// <summary>
+    /// Completes when the reader asks for the line behind all that were typed: it has answered those.
+    /// </summary>
+    public Task WaitUntilProcessedAsync()
+    {
+        lock (_gate)
+        {
+            return _allLinesProcessed.Task.WaitAsync(Eventually.DefaultTimeout, TestContext.Current.CancellationToken);
+        }
+    }
+
+    /// <inheritdoc/>
+    public override string? ReadLine()
+    {
+        lock (_gate)
+        {
+            _readCallCount++;
+            if (_readCallCount > _enteredLineCount)
+            {
+                _allLinesProcessed.TrySetResult();
+            }
+        }
+
+        return _lines.TryTake(out var line, Timeout.Infinite) ? line : null;
+    }
+
+    private static TaskCompletionSource CreateCompletionSource() =>
+        new(TaskCreationOptions.RunContinuationsAsynchronously);
+}

@@ -1,0 +1,151 @@
+using System.Text.Json;
+using Ordo.CommandLine;
+using Ordo.Workers.Grpc;
+using Ordo.Workers.Tests.EndToEnd;
+
+namespace Ordo.Workers.Tests.Grpc;
+
+/// <summary>
+/// Our server and our client with programs of python3-grpcio that others could have written against the spec
+/// (grpc_peer.py).
+/// </summary>
+[Tier(TestTier.Integration)]
+public sealed class GrpcPythonInteropTests
+{
+    private static readonly string[] RequiredModules = ["grpc", "grpc_tools.protoc"];
+
+    private static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task Python_client_can_call_all_three_services()
+    {
+        var address = FreeAddress.Allocate();
+        await using var server = WorkCommandRunner.Start("grpc", $"{address.Port}");
+        await server.WaitForErrorLineAsync(line => line.Contains("is served", StringComparison.Ordinal));
+        var results = await RunPeerAsync("client", address);
+        Assert.Equal(["dlröw olleh", "b𝄞a", ""], GetStrings(results, "reversed"));
+        Assert.Equal("""[["a","b","","c"],[""],["",""]]""", GetCompactJson(results, "parts"));
+        Assert.Equal("[4,1,2]", GetCompactJson(results, "counts"));
+        Assert.Equal("INVALID_ARGUMENT", results.GetProperty("no_delimiter").GetString());
+        Assert.Equal(
+            [
+                "2 is prime",
+                "10 is not prime",
+                "5555 is not prime",
+                "14567 is not prime",
+                "1 is not prime",
+                "0 is not prime",
+                "-7 is not prime",
+                "2147483647 is prime",
+            ],
+            GetStrings(results, "primes")
+        );
+        Assert.Equal(["2 is prime", "9 is not prime", "11 is prime"], GetStrings(results, "in_turn"));
+        Assert.Equal(["0 is not prime", "CANCELLED"], GetStrings(results, "cancelled"));
+        Assert.Equal("cba", results.GetProperty("again").GetString());
+    }
+
+    [Fact]
+    public async Task Python_client_can_call_the_combined_service()
+    {
+        await using var server = await GrpcServerFixture.StartAsync();
+        var results = await RunPeerAsync("facade", server.Address);
+        Assert.Equal("dlröw olleh", results.GetProperty("reversed").GetString());
+        Assert.Equal(["a", "b", "", "c"], GetStrings(results, "parts"));
+        Assert.Equal(4, results.GetProperty("count").GetInt32());
+        Assert.Equal("INVALID_ARGUMENT", results.GetProperty("no_delimiter").GetString());
+        Assert.Equal(
+            "[[2,true],[10,false],[5555,false],[14567,false],[1,false],[0,false],[-7,false],[2147483647,true]]",
+            GetCompactJson(results, "primes")
+        );
+        Assert.Equal("[[2,true],[9,false],[11,true]]", GetCompactJson(results, "in_turn"));
+    }
+
+    [Fact]
+    public async Task Server_shutdown_ends_open_streams_as_unavailable()
+    {
+        await using var server = await GrpcServerFixture.StartAsync();
+        await using var peer = StartPeer("ended", server.Address);
+        await peer.WaitForOutputLineAsync(line => line.Contains("3 is prime", StringComparison.Ordinal));
+        var unavailableLine = peer.WaitForOutputLineAsync(line =>
+            line.Contains("UNAVAILABLE", StringComparison.Ordinal)
+        );
+        await server.StopAsync();
+        await unavailableLine;
+    }
+
+    [Fact]
+    public async Task Client_reconnects_to_a_restarted_Python_server()
+    {
+        var address = FreeAddress.Allocate();
+        var input = new FakeConsoleInput();
+        using var output = new StringWriter();
+        var errors = new List<string>();
+        using var session = new InteractiveGrpcClient(address, input, output, errors.Add);
+        var running = session.RunAsync(Token);
+        await using (var first = await StartServerAsync(address))
+        {
+            await EnterLineAsync(input, "reverse hello wörld");
+            await EnterLineAsync(input, "split a b  c");
+            await EnterLineAsync(input, "isprime 2 10 5555 14567");
+            await first.KillAsync();
+        }
+
+        await EnterLineAsync(input, "isprime 3");
+        await using (await StartServerAsync(address))
+        {
+            await EnterLineAsync(input, "isprime 3 4");
+        }
+
+        input.Complete();
+        await running.WaitAsync(Eventually.DefaultTimeout, Token);
+        var lines = $"{output}".Split('\n');
+        Assert.Equal(
+            [
+                ">message: \"dlröw olleh\"",
+                "",
+                ">number: 4",
+                "parts: \"a\"",
+                "parts: \"b\"",
+                "parts: \"\"",
+                "parts: \"c\"",
+                "",
+                ">2 is prime",
+                "10 is not prime",
+                "5555 is not prime",
+                "14567 is not prime",
+            ],
+            lines[..12]
+        );
+        Assert.Equal([">>3 is prime", "4 is not prime", ">Shutting down", ""], lines[12..]);
+        Assert.StartsWith($"{address}: ", Assert.Single(errors), StringComparison.Ordinal);
+    }
+
+    private static TestProcess StartPeer(string role, HostAndPort address) =>
+        Python.StartScript("Grpc/grpc_peer.py", RequiredModules, role, $"{address}");
+
+    private static async Task<JsonElement> RunPeerAsync(string role, HostAndPort address)
+    {
+        await using var peer = StartPeer(role, address);
+        return JsonDocument.Parse(await peer.WaitForOutputLineAsync(_ => true)).RootElement;
+    }
+
+    private static async Task<TestProcess> StartServerAsync(HostAndPort address)
+    {
+        var server = StartPeer("server", address);
+        await server.WaitForOutputLineAsync(line => line.Contains("listens", StringComparison.Ordinal));
+        return server;
+    }
+
+    private static async Task EnterLineAsync(FakeConsoleInput input, string line)
+    {
+        input.EnterLine(line);
+        await input.WaitUntilProcessedAsync();
+    }
+
+    private static IEnumerable<string?> GetStrings(JsonElement results, string name) =>
+        results.GetProperty(name).EnumerateArray().Select(text => text.GetString());
+
+    private static string GetCompactJson(JsonElement results, string name) =>
+        JsonSerializer.Serialize(results.GetProperty(name));
+}

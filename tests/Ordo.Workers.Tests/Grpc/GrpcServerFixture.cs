@@ -1,0 +1,65 @@
+using System.Net;
+using Grpc.Net.Client;
+using Ordo.CommandLine;
+using Ordo.Workers.Grpc;
+using Ordo.Workers.Tests.EndToEnd;
+
+namespace Ordo.Workers.Tests.Grpc;
+
+/// <summary>A server in this process, and a channel to it.</summary>
+internal sealed class GrpcServerFixture : IAsyncDisposable
+{
+    private readonly GrpcServer _server;
+    private Task? _stopTask;
+
+    private GrpcServerFixture(GrpcServer server, HostAndPort address)
+    {
+        _server = server;
+        Address = address;
+        Channel = GrpcChannel.ForAddress(address.ToUri());
+    }
+
+    /// <summary>Where it listens.</summary>
+    public HostAndPort Address { get; }
+
+    /// <summary>The way to it.</summary>
+    public GrpcChannel Channel { get; }
+
+    /// <summary>Starts one on a free port.</summary>
+    public static Task<GrpcServerFixture> StartAsync() =>
+        TestSetup.RetryAsync(async () =>
+        {
+            try
+            {
+                return await StartAsync(FreeAddress.Allocate());
+            }
+            catch (ListenException failure)
+            {
+                throw new TestSetupException(failure.Message, failure);
+            }
+        });
+
+    /// <summary>Starts one on this port.</summary>
+    public static async Task<GrpcServerFixture> StartAsync(HostAndPort address)
+    {
+        var listenAddress = new IPEndPoint(IPAddress.Loopback, address.Port);
+        return new(
+            await GrpcServer.StartAsync(
+                listenAddress,
+                TestContext.Current.CancellationToken,
+                Eventually.DefaultTimeout
+            ),
+            address
+        );
+    }
+
+    /// <summary>Ends the server; the channel stays.</summary>
+    public Task StopAsync() => _stopTask ??= _server.DisposeAsync().AsTask();
+
+    /// <inheritdoc/>
+    public async ValueTask DisposeAsync()
+    {
+        Channel.Dispose();
+        await StopAsync();
+    }
+}

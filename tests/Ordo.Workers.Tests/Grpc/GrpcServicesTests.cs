@@ -1,0 +1,218 @@
+using System.Globalization;
+using Google.Protobuf;
+using Grpc.Core;
+using Grpc.Net.Client;
+using Ordo.Workers.Core.Arithmetic;
+using Ordo.Workers.Grpc;
+using Ordo.Workers.Grpc.Classic;
+
+namespace Ordo.Workers.Tests.Grpc;
+
+/// <summary>The three services over the wire.</summary>
+public sealed class GrpcServicesTests : IAsyncLifetime
+{
+    private GrpcServerFixture _server = null!;
+
+    private static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    private GrpcChannel Channel => _server.Channel;
+
+    public async ValueTask InitializeAsync() => _server = await GrpcServerFixture.StartAsync();
+
+    public ValueTask DisposeAsync() => _server.DisposeAsync();
+
+    [Theory]
+    [InlineData("hello wörld", "dlröw olleh")]
+    [InlineData("a𝄞b", "b𝄞a")]
+    [InlineData("", "")]
+    public async Task Reverse_works_on_code_points(string text, string expected) =>
+        Assert.Equal(expected, await ReverseAsync(text));
+
+    [Fact]
+    public void Combined_service_response_parses_as_both_message_types()
+    {
+        var response = CombinedTextService.CreateResponse(7);
+        Assert.Equal((7, true), (response.Number, response.Isprime));
+        Assert.Equal("7 is prime", isprime_output.Parser.ParseFrom(response.ToByteArray()).Text);
+    }
+
+    [Fact]
+    public async Task Reverse_accepts_a_large_text_and_rejects_one_over_the_limit()
+    {
+        var huge = string.Concat(Enumerable.Repeat("abcdefghijk", 370_000));
+        Assert.Equal(string.Concat(huge.Reverse()), await ReverseAsync(huge));
+
+        var exception = await Assert.ThrowsAsync<RpcException>(() => ReverseAsync(huge + huge));
+        Assert.Equal(StatusCode.ResourceExhausted, exception.StatusCode);
+        Assert.Equal("cba", await ReverseAsync("abc"));
+    }
+
+    [Theory]
+    [InlineData("a b  c", " ", "a|b||c")]
+    [InlineData("", " ", "")]
+    [InlineData(" ", " ", "|")]
+    [InlineData("no blank", "xy", "no blank")]
+    [InlineData("1𝄞2𝄞𝄞", "𝄞", "1|2||")]
+    [InlineData("aaa", "aa", "|a")]
+    public async Task Split_keeps_empty_parts(string text, string delimiter, string expected)
+    {
+        var response = await SplitAsync(text, delimiter);
+        Assert.Equal(expected.Split('|'), response.Text);
+        Assert.Equal(response.Text.Count, response.N);
+    }
+
+    [Fact]
+    public async Task Split_rejects_an_empty_delimiter()
+    {
+        var exception = await Assert.ThrowsAsync<RpcException>(() => SplitAsync("a b", ""));
+        Assert.Equal(StatusCode.InvalidArgument, exception.StatusCode);
+    }
+
+    [Fact]
+    public async Task Split_returns_a_million_parts_and_rejects_more()
+    {
+        Assert.Equal(
+            GrpcServiceLimits.MaxSplitParts,
+            (await SplitAsync(new string(' ', GrpcServiceLimits.MaxSplitParts - 1), " ")).N
+        );
+        var exception = await Assert.ThrowsAsync<RpcException>(() =>
+            SplitAsync(new string(' ', GrpcServiceLimits.MaxSplitParts), " ")
+        );
+        Assert.Equal(StatusCode.ResourceExhausted, exception.StatusCode);
+    }
+
+    [Fact]
+    public async Task IsPrime_responds_to_each_number_before_the_next_is_sent()
+    {
+        using var call = OpenIsPrimeCall(Channel);
+        foreach (var number in new[] { 2, 10, 5555, 14567, 1, 0, -7, 2147483647, int.MinValue, 2147483629, 2147483646 })
+        {
+            await call.RequestStream.WriteAsync(new isprime_input { Num = number }, Token);
+            Assert.Equal(
+                number is 2 or 2147483647 or 2147483629 ? $"{number} is prime" : $"{number} is not prime",
+                await ReadResponseAsync(call)
+            );
+        }
+
+        await call.RequestStream.CompleteAsync();
+        Assert.False(await call.ResponseStream.MoveNext(Token));
+        Assert.Equal(StatusCode.OK, call.GetStatus().StatusCode);
+    }
+
+    [Fact]
+    public async Task IsPrime_streams_100000_responses_in_request_order()
+    {
+        const int Count = 100_000;
+        using var call = OpenIsPrimeCall(Channel);
+        var sendTask = SendNumbersAsync(call.RequestStream, Count);
+        var next = 0;
+        await foreach (var response in call.ResponseStream.ReadAllAsync(Token))
+        {
+            Assert.Equal($"{next} {(Primality.IsPrime(next) ? "is prime" : "is not prime")}", response.Text);
+            next++;
+        }
+
+        Assert.Equal(Count, next);
+        await sendTask;
+    }
+
+    [Fact]
+    public async Task Slow_or_unread_stream_does_not_block_other_calls()
+    {
+        using var slow = OpenIsPrimeCall(Channel);
+        await slow.RequestStream.WriteAsync(new isprime_input { Num = 7 }, Token);
+        Assert.Equal("7 is prime", await ReadResponseAsync(slow));
+
+        // This one asks and never reads: it fills its windows, and waits.
+        using var floodChannel = GrpcChannel.ForAddress(_server.Address.ToUri());
+        using var unread = OpenIsPrimeCall(floodChannel);
+        using var stopFlood = CancellationTokenSource.CreateLinkedTokenSource(Token);
+        var flood = FloodAsync(unread.RequestStream, stopFlood.Token);
+
+        await AssertAllResponsesAsync(20_000);
+        Assert.Equal("cba", await ReverseAsync("abc"));
+        await slow.RequestStream.WriteAsync(new isprime_input { Num = 9 }, Token);
+        Assert.Equal("9 is not prime", await ReadResponseAsync(slow));
+        await stopFlood.CancelAsync();
+        await flood;
+    }
+
+    [Fact]
+    public async Task Canceling_a_stream_does_not_affect_other_streams()
+    {
+        using var surviving = OpenIsPrimeCall(Channel);
+        using var canceled = OpenIsPrimeCall(Channel);
+        await canceled.RequestStream.WriteAsync(new isprime_input { Num = 3 }, Token);
+        Assert.Equal("3 is prime", await ReadResponseAsync(canceled));
+        canceled.Dispose();
+        await surviving.RequestStream.WriteAsync(new isprime_input { Num = 5 }, Token);
+        Assert.Equal("5 is prime", await ReadResponseAsync(surviving));
+    }
+
+    private static async Task SendNumbersAsync(IClientStreamWriter<isprime_input> requests, int count)
+    {
+        for (var number = 0; number < count; number++)
+        {
+            await requests.WriteAsync(new isprime_input { Num = number }, Token);
+        }
+
+        await requests.CompleteAsync();
+    }
+
+    private static async Task FloodAsync(IClientStreamWriter<isprime_input> requests, CancellationToken stopFlood)
+    {
+        try
+        {
+            for (var number = 0; ; number++)
+            {
+                await requests.WriteAsync(new isprime_input { Num = number }, stopFlood);
+            }
+        }
+        catch (RpcException)
+        {
+            // It has asked for long enough.
+        }
+    }
+
+    private async Task AssertAllResponsesAsync(int count)
+    {
+        using var call = OpenIsPrimeCall(Channel);
+        var sendTask = SendNumbersAsync(call.RequestStream, count);
+        var responseCount = 0;
+        await foreach (var response in call.ResponseStream.ReadAllAsync(Token))
+        {
+            Assert.StartsWith(
+                responseCount.ToString(CultureInfo.InvariantCulture),
+                response.Text,
+                StringComparison.Ordinal
+            );
+            responseCount++;
+        }
+
+        Assert.Equal(count, responseCount);
+        await sendTask;
+    }
+
+    private static AsyncDuplexStreamingCall<isprime_input, isprime_output> OpenIsPrimeCall(GrpcChannel channel) =>
+        new Isprime.IsprimeClient(channel).isprime(cancellationToken: Token);
+
+    private static async Task<string> ReadResponseAsync(AsyncDuplexStreamingCall<isprime_input, isprime_output> call)
+    {
+        Assert.True(await call.ResponseStream.MoveNext(Token).WaitAsync(Eventually.DefaultTimeout, Token));
+        return call.ResponseStream.Current.Text;
+    }
+
+    private async Task<string> ReverseAsync(string text) =>
+        (
+            await new Reverse.ReverseClient(Channel).reverseAsync(
+                new reverse_input { Text = text },
+                cancellationToken: Token
+            )
+        ).Message;
+
+    private async Task<split_output> SplitAsync(string text, string delimiter) =>
+        await new Split.SplitClient(Channel).splitAsync(
+            new split_input { Text = text, Delim = delimiter },
+            cancellationToken: Token
+        );
+}

@@ -1,0 +1,201 @@
+using System.Net;
+using Grpc.Core;
+using Ordo.CommandLine;
+using Ordo.Systems.Hosting;
+using Ordo.Workers.Grpc;
+using Ordo.Workers.Grpc.Classic;
+using Ordo.Workers.Tests.EndToEnd;
+
+namespace Ordo.Workers.Tests.Grpc;
+
+/// <summary>The interactive client.</summary>
+public sealed class InteractiveGrpcClientTests
+{
+    private static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task Session_output_matches_the_spec()
+    {
+        await using var server = await GrpcServerFixture.StartAsync();
+        Assert.Equal(
+            """
+            >message: "dlröw olleh"
+
+            >number: 4
+            parts: "a"
+            parts: "b"
+            parts: ""
+            parts: "c"
+
+            >2 is prime
+            10 is not prime
+            5555 is not prime
+            14567 is not prime
+            >>message: "\"\\ b\'"
+
+            >Shutting down
+
+            """,
+            await RunExpectingSuccessAsync(
+                server.Address,
+                "reverse hello wörld",
+                "split a b  c",
+                "isprime 2 10 5555 14567",
+                "",
+                "reverse 'b \\\"",
+                "exit",
+                "isprime 3"
+            )
+        );
+    }
+
+    [Fact]
+    public async Task Invalid_lines_are_reported_and_fail_the_run_unless_it_ends_with_exit()
+    {
+        await using var server = await GrpcServerFixture.StartAsync();
+        string[] invalidLines = ["isprime 2 x", "isprime 2147483648", "hello"];
+        string[] expectedErrors =
+        [
+            "'x' is no whole number from -2147483648 to 2147483647",
+            "'2147483648' is no whole number from -2147483648 to 2147483647",
+            "There is: reverse <text>, split <text>, isprime <number> …, exit",
+        ];
+        Assert.Equivalent(
+            (false, ">>>>7 is prime\n>Shutting down\n", expectedErrors),
+            await RunAsync(server.Address, [.. invalidLines, "isprime 7"]),
+            strict: true
+        );
+        Assert.Equivalent(
+            (true, ">>>>7 is prime\n>Shutting down\n", expectedErrors),
+            await RunAsync(server.Address, [.. invalidLines, "isprime 7", "exit"]),
+            strict: true
+        );
+        Assert.Equivalent(
+            (true, ">7 is prime\n>Shutting down\n", Array.Empty<string>()),
+            await RunAsync(server.Address, ["isprime 7"]),
+            strict: true
+        );
+    }
+
+    [Fact]
+    public async Task Many_numbers_on_one_line_get_responses_in_order()
+    {
+        await using var server = await GrpcServerFixture.StartAsync();
+        var numbers = Enumerable.Range(1, 30_000).ToArray();
+        var lines = (await RunExpectingSuccessAsync(server.Address, $"isprime {string.Join(' ', numbers)}")).Split(
+            '\n'
+        );
+        Assert.Equal(
+            numbers,
+            lines
+                .Take(numbers.Length)
+                .Select(line =>
+                    int.Parse(line.TrimStart('>').Split(' ')[0], System.Globalization.CultureInfo.InvariantCulture)
+                )
+        );
+    }
+
+    [Fact]
+    public async Task Reports_an_unavailable_server_and_reconnects_on_the_next_line()
+    {
+        var input = new FakeConsoleInput();
+        var output = new StringWriter();
+        var errors = new List<string>();
+        var first = await GrpcServerFixture.StartAsync();
+        using var session = new InteractiveGrpcClient(first.Address, input, output, errors.Add);
+        var running = session.RunAsync(Token);
+        await EnterLineAsync(input, "isprime 7");
+        await first.DisposeAsync();
+        await EnterLineAsync(input, "isprime 11");
+        await EnterLineAsync(input, "reverse abc");
+        await using (await GrpcServerFixture.StartAsync(first.Address))
+        {
+            await EnterLineAsync(input, "isprime 13");
+        }
+
+        input.EnterLine("exit");
+        await running.WaitAsync(Eventually.DefaultTimeout, Token);
+        Assert.Equal(">7 is prime\n>>>13 is prime\n>Shutting down\n", $"{output}");
+        Assert.Equal(2, errors.Count);
+        Assert.All(errors, line => Assert.StartsWith($"{first.Address}: ", line, StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    [InlineData(30_000)]
+    public async Task Session_continues_when_the_server_closes_the_stream_early(int count)
+    {
+        var address = FreeAddress.Allocate();
+        var listenAddress = new IPEndPoint(IPAddress.Loopback, address.Port);
+        await using var host = new KestrelHost(closeTimeout: Eventually.DefaultTimeout);
+        host.ListenGrpc(listenAddress);
+        host.AddGrpcService(new FakeSingleResponseService(), GrpcServiceLimits.MaxMessageBytes);
+        await host.StartAsync(Token);
+        var request = $"isprime {string.Join(' ', Enumerable.Range(1, count))}";
+        Assert.Equal(
+            ">1 is all\n>1 is all\n>Shutting down\n",
+            await RunExpectingSuccessAsync(address, request, request, "exit")
+        );
+        await host.StopAsync();
+    }
+
+    [Fact]
+    public async Task Cancellation_stops_the_client_while_it_waits_for_input()
+    {
+        using var stop = new CancellationTokenSource();
+        var input = new FakeConsoleInput();
+        var output = new StringWriter();
+        using var session = new InteractiveGrpcClient(FreeAddress.Allocate(), input, output, Assert.Fail);
+        var running = session.RunAsync(stop.Token);
+        await input.WaitUntilProcessedAsync();
+        await stop.CancelAsync();
+        await running.WaitAsync(Eventually.DefaultTimeout, Token);
+        input.Complete();
+        Assert.Equal(">\nShutting down\n", $"{output}");
+    }
+
+    private static async Task EnterLineAsync(FakeConsoleInput input, string line)
+    {
+        input.EnterLine(line);
+        await input.WaitUntilProcessedAsync();
+    }
+
+    private static async Task<string> RunExpectingSuccessAsync(HostAndPort server, params string[] lines)
+    {
+        var (allSucceeded, output, errors) = await RunAsync(server, lines);
+        Assert.Empty(errors);
+        Assert.True(allSucceeded);
+        return output;
+    }
+
+    private static async Task<(bool AllSucceeded, string Output, string[] Errors)> RunAsync(
+        HostAndPort server,
+        string[] lines
+    )
+    {
+        using var output = new StringWriter();
+        var errors = new List<string>();
+        using var session = new InteractiveGrpcClient(
+            server,
+            new StringReader(string.Join('\n', lines)),
+            output,
+            errors.Add
+        );
+        var allSucceeded = await session.RunAsync(Token).WaitAsync(Eventually.DefaultTimeout, Token);
+        return (allSucceeded, $"{output}", [.. errors]);
+    }
+
+    private sealed class FakeSingleResponseService : Isprime.IsprimeBase
+    {
+        public override async Task isprime(
+            IAsyncStreamReader<isprime_input> requestStream,
+            IServerStreamWriter<isprime_output> responseStream,
+            ServerCallContext context
+        )
+        {
+            Assert.True(await requestStream.MoveNext(Token));
+            await responseStream.WriteAsync(new isprime_output { Text = $"{requestStream.Current.Num} is all" }, Token);
+        }
+    }
+}

@@ -1,0 +1,98 @@
+using System.Collections.Concurrent;
+using System.Net;
+using System.Net.Sockets;
+using System.Text;
+using Ordo.Workers.Core.Framing;
+using Ordo.Workers.Tcp;
+
+namespace Ordo.Workers.Tests.Tcp;
+
+/// <summary>A server in this process, on a thread of its own.</summary>
+internal sealed class PrimeServerFixture : IAsyncDisposable
+{
+    /// <summary>
+    /// The bar is a second; a machine with much else to do may take longer, but less than a server that waits for its
+    /// client.
+    /// </summary>
+    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(20);
+
+    private readonly CancellationTokenSource _stop = new();
+    private readonly PrimeServer _server;
+    private readonly Task _runTask;
+
+    public PrimeServerFixture(int workers = 2, PrimeResponseFormat? format = null)
+    {
+        _server = PrimeServer.Listen(
+            new PrimeServerOptions(new IPEndPoint(IPAddress.Loopback, 0))
+            {
+                WorkerCount = workers,
+                ResponseFormat = format ?? new PrimeResponseFormat(),
+            },
+            OutputLines.Enqueue
+        );
+        Address = _server.Address;
+        _runTask = Task.Factory.StartNew(
+            () => _server.Run(_stop.Token),
+            CancellationToken.None,
+            TaskCreationOptions.LongRunning,
+            TaskScheduler.Default
+        );
+    }
+
+    /// <summary>Where it listens.</summary>
+    public IPEndPoint Address { get; }
+
+    /// <summary>What its console shows.</summary>
+    public ConcurrentQueue<string> OutputLines { get; } = [];
+
+    /// <summary>A client that is connected.</summary>
+    public Socket Connect()
+    {
+        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp)
+        {
+            NoDelay = true,
+            ReceiveTimeout = (int)Eventually.DefaultTimeout.TotalMilliseconds,
+        };
+        socket.Connect(Address);
+        return socket;
+    }
+
+    /// <summary>Stops it; returns when its workers have ended.</summary>
+    public async Task StopAsync()
+    {
+        await _stop.CancelAsync();
+        await _runTask.WaitAsync(StopTimeout);
+    }
+
+    /// <inheritdoc/>
+    public async ValueTask DisposeAsync()
+    {
+        await StopAsync();
+        _server.Dispose();
+        _stop.Dispose();
+    }
+}
+
+/// <summary>What a test says and hears as a client.</summary>
+internal static class TestSocketExtensions
+{
+    /// <summary>Sends a text.</summary>
+    public static void SendText(this Socket client, string text) => client.Send(Encoding.Latin1.GetBytes(text));
+
+    /// <summary>Waits for exactly this text, which may come in pieces.</summary>
+    public static void ExpectText(this Socket client, string expected)
+    {
+        var received = new byte[expected.Length];
+        for (var length = 0; length < received.Length; )
+        {
+            var bytesRead = client.Receive(received.AsSpan(length));
+            Assert.True(bytesRead > 0, $"The server closed after '{Encoding.Latin1.GetString(received, 0, length)}'.");
+            length += bytesRead;
+        }
+
+        Assert.Equal(expected, Encoding.Latin1.GetString(received));
+    }
+
+    /// <summary>Waits for the end of the connection; nothing may come before it.</summary>
+    public static void ExpectEndOfStream(this Socket client) => Assert.Equal(0, client.Receive(new byte[1]));
+}

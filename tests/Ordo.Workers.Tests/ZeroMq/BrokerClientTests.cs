@@ -1,0 +1,84 @@
+using Ordo.Workers.ZeroMq;
+
+namespace Ordo.Workers.Tests.ZeroMq;
+
+/// <summary>A client in this process, and two sockets that stand for its broker.</summary>
+[Tier(TestTier.Integration)]
+public sealed class BrokerClientTests
+{
+    [Fact]
+    public async Task Stopped_client_reports_IsStopped_even_if_its_input_has_ended()
+    {
+        await using var harness = new ZmqProcessHarness(); // It skips this where libzmq is not to be had.
+        var unreachableEndpoint = ZmqEndpoint.ForTcp("127.0.0.1", 1);
+        using var client = CreateClient(unreachableEndpoint, unreachableEndpoint, "");
+        client.Stop();
+        client.Run();
+        Assert.True(client.IsStopped);
+        Assert.False(client.HasFailed);
+    }
+
+    [Fact]
+    public async Task Waits_for_each_acknowledgment_and_resends_after_reconnecting()
+    {
+        await using var harness = new ZmqProcessHarness();
+        using var context = new ZmqContext();
+        using var publisher = new ZmqSocket(context, ZmqSocketType.Publisher);
+        publisher.Bind(ZmqEndpoint.ForTcp("127.0.0.1", FreePorts.AllocateTcp()));
+        var inputEndpoint = ZmqEndpoint.ForTcp("127.0.0.1", FreePorts.AllocateTcp());
+        var tooLong = new string('x', ZmqLimits.MaxFrameBytes + 1);
+        await using var hosts = new InProcessHostRunner();
+        var client = hosts.Start(
+            CreateClient(inputEndpoint, publisher.GetLastEndpoint(), $"a\n\n{tooLong}\nb\n"),
+            client => client.Run(),
+            client => client.Stop()
+        );
+        using (var first = new ZmqSocket(context, ZmqSocketType.Router))
+        {
+            first.Bind(inputEndpoint);
+            Assert.Equal("1 _ a", BrokerTestNotation.FormatFrames((await ReceiveAsync(first)).Skip(1)));
+        }
+
+        using var second = new ZmqSocket(context, ZmqSocketType.Router);
+        await Eventually.TrueAsync("The port stays taken.", () => TryBind(second, inputEndpoint)); // libzmq closes one some time after its socket.
+        var resent = await ReceiveAsync(second);
+        Assert.Equal("1 _ a", BrokerTestNotation.FormatFrames(resent.Skip(1)));
+        Assert.True(second.TrySend([resent[0], .. BrokerTestNotation.ParseFrames("0 _ late")])); // Of another line: it acknowledges nothing.
+        Assert.True(second.TrySend([resent[0], .. BrokerTestNotation.ParseFrames("1 _ ack")]));
+        Assert.Equal("2 _ b", BrokerTestNotation.FormatFrames((await ReceiveAsync(second)).Skip(1)));
+        Assert.True(second.TrySend([resent[0], .. BrokerTestNotation.ParseFrames("2 _ whatever")]));
+        await Eventually.TrueAsync("The client goes on after its input.", () => hosts.HaveAllExited);
+        Assert.True(client.HasFailed); // One line was too long.
+        Assert.False(client.IsStopped);
+    }
+
+    private static BrokerClient CreateClient(string inputEndpoint, string outputEndpoint, string input) =>
+        new(
+            inputEndpoint,
+            outputEndpoint,
+            new StringReader(input),
+            new ClientConsole(TextWriter.Null, isTerminal: false),
+            static _ => { },
+            TimeProvider.System
+        );
+
+    private static async Task<byte[][]> ReceiveAsync(ZmqSocket socket)
+    {
+        byte[][]? message = null;
+        await Eventually.TrueAsync("Nothing comes.", () => (message = socket.TryReceive()) is not null);
+        return message!;
+    }
+
+    private static bool TryBind(ZmqSocket socket, string endpoint)
+    {
+        try
+        {
+            socket.Bind(endpoint);
+            return true;
+        }
+        catch (ZmqException exception) when (exception.Reason == "Address already in use")
+        {
+            return false;
+        }
+    }
+}

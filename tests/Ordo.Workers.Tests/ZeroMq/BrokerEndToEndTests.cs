@@ -1,0 +1,109 @@
+namespace Ordo.Workers.Tests.ZeroMq;
+
+/// <summary>
+/// Checks the lab's requirements with real processes: Ordo's, and pyzmq peers written from the assignment.
+/// </summary>
+[Tier(TestTier.Integration)]
+public sealed class BrokerEndToEndTests
+{
+    [Fact]
+    public async Task Python_clients_and_workers_work_with_the_Ordo_broker()
+    {
+        await using var harness = new ZmqProcessHarness();
+        var broker = await harness.StartBrokerAsync();
+        harness.StartPython("primer");
+        harness.StartPython("gcd");
+        await AssertChatAndRequestsWorkAsync(harness.StartPython("client"), harness.Start("client"));
+        await broker.WaitForOutputLineAsync(line => line == "Received request: b'isprime 10'");
+        await broker.WaitForOutputLineAsync(line => line == "found keywords");
+        await broker.WaitForOutputLineAsync(line => line == "10 is not prime");
+
+        var malformedClient = harness.StartPython("odd");
+        Assert.Equal("reply ack", await malformedClient.WaitForOutputLineAsync(_ => true));
+        Assert.Equal(0, await malformedClient.WaitForExitAsync());
+        Assert.Equal(0, await broker.InterruptAsync());
+    }
+
+    [Fact]
+    public async Task Ordo_clients_and_workers_work_with_a_Python_broker()
+    {
+        await using var harness = new ZmqProcessHarness();
+        harness.StartPython("server");
+        harness.Start("primer");
+        harness.Start("gcd");
+        await AssertChatAndRequestsWorkAsync(harness.Start("client"), harness.StartPython("client"));
+    }
+
+    [Fact]
+    public async Task Broker_runs_without_workers_and_peers_reconnect_after_its_restart()
+    {
+        await using var harness = new ZmqProcessHarness();
+        var client = harness.Start("client");
+        await client.WaitForErrorLineAsync(line => line.Contains("no broker answers", StringComparison.Ordinal));
+        var broker = await harness.StartBrokerAsync("--echo-all");
+        await ZmqProcessHarness.SendUntilOutputAsync(client, "here", "here");
+        await ZmqProcessHarness.SendAndExpectAsync(client, "isprime 7", "isprime 7");
+        await ZmqProcessHarness.SendAndExpectAsync(client, "hello", "hello");
+
+        var primeWorker = harness.Start("primer");
+        await ZmqProcessHarness.SendUntilOutputAsync(client, "isprime 11", "11 is prime");
+        await ZmqProcessHarness.SendAndExpectAsync(client, "isprime x", "isprime x");
+        await ZmqProcessHarness.SendAndExpectAsync(client, "isprime 12", "12 is not prime");
+
+        await broker.KillAsync();
+        await client.WriteInputLineAsync("typed while nobody is there");
+        broker = await harness.StartBrokerAsync("--echo-all");
+        await broker.WaitForOutputLineAsync(line => line == "Received request: b'typed while nobody is there'");
+        await ZmqProcessHarness.SendUntilOutputAsync(client, "isprime 13", "13 is prime");
+
+        Assert.Equal(0, await client.InterruptAsync());
+        Assert.Equal("Terminating client", client.OutputLines[^1]);
+        Assert.Equal(0, await primeWorker.InterruptAsync());
+        Assert.Equal(["Terminating worker"], primeWorker.OutputLines);
+    }
+
+    [Fact]
+    public async Task Ctrl_C_stops_a_worker_during_a_calculation()
+    {
+        await using var harness = new ZmqProcessHarness();
+        await harness.StartBrokerAsync("--echo-all");
+        var (client, primeWorker) = (harness.Start("client"), harness.Start("primer"));
+        await ZmqProcessHarness.SendUntilOutputAsync(client, "isprime 2", "2 is prime");
+
+        // 2^11213 - 1 is prime (Gillies 1963): 3376 digits, seconds of work.
+        var huge = (System.Numerics.BigInteger.One << 11213) - 1;
+        await ZmqProcessHarness.SendAndExpectAsync(client, $"isprime {huge}", $"isprime {huge}");
+        Assert.Equal(0, await primeWorker.InterruptAsync());
+        Assert.Equal(["Terminating worker"], primeWorker.OutputLines);
+    }
+
+    private static async Task AssertChatAndRequestsWorkAsync(TestProcess client, TestProcess otherClient)
+    {
+        await ZmqProcessHarness.SendUntilOutputAsync(client, "here", "here");
+        await ZmqProcessHarness.SendUntilOutputAsync(otherClient, "there", "there");
+        await ZmqProcessHarness.SendUntilOutputAsync(client, "isprime 2", "2 is prime");
+        await ZmqProcessHarness.SendUntilOutputAsync(client, "gcd 1 1", "gcd for 1 1 is 1");
+        foreach (
+            var (line, expectedOutput) in new[]
+            {
+                ("hello", "hello"),
+                ("isprime 7", "7 is prime"),
+                ("isprime 10", "10 is not prime"),
+                ("gcd 12 18", "gcd for 12 18 is 6"),
+            }
+        )
+        {
+            var outputTask = otherClient.WaitForOutputLineAsync(text => text == expectedOutput);
+            await ZmqProcessHarness.SendAndExpectAsync(client, line, expectedOutput);
+            await outputTask;
+        }
+
+        foreach (var malformed in new[] { "isprime x", "isprimeabc", "gcd 4" })
+        {
+            await client.WriteInputLineAsync(malformed);
+        }
+
+        await ZmqProcessHarness.SendAndExpectAsync(client, "isprime 19", "19 is prime");
+        await ZmqProcessHarness.SendAndExpectAsync(client, "gcd 0 0", "gcd for 0 0 is 0", otherClient);
+    }
+}

@@ -1,0 +1,42 @@
+using System.Text;
+using Ordo.Workers.Core.Broker;
+using Ordo.Workers.ZeroMq;
+
+namespace Ordo.Workers.Tests.ZeroMq;
+
+/// <summary>A worker in this process, between two sockets that stand for its broker.</summary>
+[Tier(TestTier.Integration)]
+public sealed class BrokerWorkerTests
+{
+    [Fact]
+    public async Task Request_is_deferred_until_the_response_has_a_subscriber()
+    {
+        await using var harness = new ZmqProcessHarness(); // It skips this where libzmq is not to be had.
+        using var context = new ZmqContext();
+        using var requests = new ZmqSocket(context, ZmqSocketType.XPublisher);
+        using var responses = new ZmqSocket(context, ZmqSocketType.Subscriber);
+        requests.Bind(ZmqEndpoint.ForTcp("127.0.0.1", 0));
+        var outputEndpoint = ZmqEndpoint.ForTcp("127.0.0.1", FreePorts.AllocateTcp());
+        await using var hosts = new InProcessHostRunner();
+        hosts.Start(
+            new BrokerWorker(
+                requests.GetLastEndpoint(),
+                outputEndpoint,
+                RequestKeyword.IsPrime,
+                static _ => { },
+                TimeProvider.System
+            ),
+            worker => worker.Run(),
+            worker => worker.Stop()
+        );
+        var brokerTask = InProcessHostRunner.RunOnThread(() =>
+        {
+            Assert.Equal("\u0001isprime", Encoding.UTF8.GetString(requests.Receive()[0])); // It subscribes.
+            requests.Send("isprime 7"u8);
+            responses.Subscribe([]);
+            responses.Bind(outputEndpoint);
+            Assert.Equal("7 is prime", Encoding.UTF8.GetString(responses.Receive()[0]));
+        });
+        await brokerTask.WaitAsync(Eventually.DefaultTimeout, TestContext.Current.CancellationToken);
+    }
+}

@@ -1,0 +1,96 @@
+using Ordo.Workers.Core.Broker;
+using Ordo.Workers.ZeroMq;
+
+namespace Ordo.Workers.Tests.ZeroMq;
+
+/// <summary>
+/// libzmq gives a connection up for good when its peer is of the wrong kind, and worker and client come back all the
+/// same.
+/// </summary>
+[Tier(TestTier.Integration)]
+public sealed class IncompatiblePeerTests
+{
+    [Fact]
+    public async Task Worker_and_client_reconnect_after_an_incompatible_peer()
+    {
+        await using var harness = new ZmqProcessHarness(); // It skips this where libzmq is not to be had.
+        int[] ports = [.. Enumerable.Range(0, 4).Select(_ => FreePorts.AllocateTcp())];
+        string[] endpoints = [.. ports.Select(port => ZmqEndpoint.ForTcp("127.0.0.1", port))];
+        using var output = new ExpectedLineWriter("7 is prime");
+        using var input = new RepeatingLineReader("isprime 7", output.LineWritten);
+        await using var hosts = new InProcessHostRunner();
+        hosts.Start(
+            new BrokerWorker(endpoints[2], endpoints[3], RequestKeyword.IsPrime, static _ => { }, TimeProvider.System),
+            worker => worker.Run(),
+            worker => worker.Stop()
+        );
+        hosts.Start(
+            new BrokerClient(
+                endpoints[0],
+                endpoints[1],
+                input,
+                new ClientConsole(output, isTerminal: false),
+                static _ => { },
+                TimeProvider.System
+            ),
+            client => client.Run(),
+            client => client.Stop()
+        );
+        await InProcessHostRunner
+            .RunOnThread(() => RunIncompatiblePeers(endpoints))
+            .WaitAsync(Eventually.DefaultTimeout, TestContext.Current.CancellationToken);
+        hosts.Start(
+            new BrokerHost(
+                new BrokerPorts("127.0.0.1", ports[0], ports[1], ports[2], ports[3]),
+                echoAll: false,
+                static _ => { },
+                TimeProvider.System
+            ),
+            broker => broker.Run(),
+            broker => broker.Stop()
+        );
+        await output.LineWritten.WaitAsync(Eventually.DefaultTimeout, TestContext.Current.CancellationToken);
+    }
+
+    /// <summary>Listens with sockets that speak to no other kind, until each has sent somebody away.</summary>
+    private static void RunIncompatiblePeers(string[] endpoints)
+    {
+        using var context = new ZmqContext(); // Its end waits until nobody listens any more.
+        foreach (var endpoint in endpoints)
+        {
+            using var incompatibleSocket = new ZmqSocket(context, ZmqSocketType.Pair);
+            using var monitor = new ZmqSocketMonitor(context, incompatibleSocket);
+            incompatibleSocket.Bind(endpoint);
+            Assert.False(ZmqSocketMonitor.IsConnectedEvent(monitor.Socket.Receive()));
+        }
+    }
+
+    /// <summary>
+    /// Types a line again and again until another one is seen: a publisher knows nobody until the subscriber's word has
+    /// reached it, and nothing tells when that is.
+    /// </summary>
+    private sealed class RepeatingLineReader(string line, Task stopSignal) : TextReader
+    {
+        private static readonly TimeSpan RepeatInterval = TimeSpan.FromMilliseconds(100);
+
+        private int _remainingRepeats = (int)(Eventually.DefaultTimeout / RepeatInterval);
+
+        public override string? ReadLine() => --_remainingRepeats < 0 || stopSignal.Wait(RepeatInterval) ? null : line;
+    }
+
+    /// <summary>A console that waits for a line.</summary>
+    private sealed class ExpectedLineWriter(string line) : StringWriter
+    {
+        private readonly TaskCompletionSource _lineWritten = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public Task LineWritten => _lineWritten.Task;
+
+        public override void WriteLine(string? value)
+        {
+            if (value == line)
+            {
+                _lineWritten.TrySetResult();
+            }
+        }
+    }
+}

@@ -1,0 +1,312 @@
+using System.CommandLine;
+using Ordo.Benchmarks.Etcd;
+using Ordo.Benchmarks.Registers;
+using Ordo.Benchmarks.Topics;
+using Ordo.Cli.Bench;
+using Ordo.Cli.Commands;
+using Ordo.Cli.Local;
+using Ordo.CommandLine;
+
+namespace Ordo.Benchmarks;
+
+/// <summary>What this program measures beyond <c>ordo bench next</c>.</summary>
+internal static class BenchmarkCommands
+{
+    private const string CommandLinePrefix = "dotnet run -c Release --project tools/Ordo.Benchmarks --";
+    private const int MaxIds = 100_000_000;
+
+    /// <summary>A member inside this process.</summary>
+    public static CliCommand CreateEmbeddedCommand()
+    {
+        var command = new CliCommand(
+            "embedded",
+            "Measures a member inside this process, as AddOrdoMember() hosts one: one id for each call, and no socket.",
+            $"{CommandLinePrefix} embedded --callers 1,64"
+        );
+        return BenchCommand.ConfigureBenchmark(command, defaultRounds: 1, async (_, options, json, stop) =>
+        {
+            using var directory = TemporaryDirectory.Create(options.DataDirectory, requireDisk: true);
+            await using var workload = await EmbeddedWorkload.StartAsync(directory.Path, stop);
+            await BenchmarkComparison.RunAsync(
+                options,
+                [new BenchmarkSeries("embedded", workload, idsPerRequest: 1)],
+                json,
+                stop
+            );
+        });
+    }
+
+    /// <summary>A cluster beside etcd.</summary>
+    public static CliCommand CreateEtcdCommand()
+    {
+        var members = BenchCommand.CreateMembersOption();
+        var useEtcdBackend = new Option<bool>("--orders")
+        {
+            Description =
+                "Have the same etcd order for the cluster; it has three servers then, whatever --members says.",
+        };
+        var command = new CliCommand(
+            "etcd",
+            "Measures a cluster and etcd in turns on the same disk: one id, or one put of a key, for each request.",
+            $"{CommandLinePrefix} etcd --callers 1,64,256 --seconds 5",
+            $"{CommandLinePrefix} etcd --orders"
+        )
+        {
+            members,
+            useEtcdBackend,
+        };
+        return BenchCommand.ConfigureBenchmark(command, defaultRounds: 3, async (parsed, options, json, stop) =>
+        {
+            EtcdCluster.EnsureInstalled();
+            var size = (int)(parsed.GetValue(members) ?? 3);
+            using var directory = TemporaryDirectory.Create(options.DataDirectory, requireDisk: true);
+            await using var etcd = await EtcdCluster.StartAsync(
+                directory.Path,
+                parsed.GetValue(useEtcdBackend) ? 3 : size
+            );
+            using var etcdWorkload = new EtcdWorkload(etcd);
+            await etcdWorkload.FindLeaderAsync(stop);
+            var servers = string.Join(',', etcd.Members.Select(server => $"{server.Address}:{server.ApiPort}"));
+            await using var cluster = await TemporaryCluster.StartAsync(
+                Path.Combine(directory.Path, "ordo"),
+                size,
+                stop,
+                parsed.GetValue(useEtcdBackend) ? servers : null
+            );
+            await using var workload = new OrdoWorkload(BenchMember.FromCluster(cluster), idsPerRequest: 1);
+            await BenchmarkComparison.RunAsync(
+                options,
+                [
+                    new BenchmarkSeries("ordo", workload, idsPerRequest: 1),
+                    new BenchmarkSeries("etcd", etcdWorkload, idsPerRequest: 1),
+                ],
+                json,
+                stop
+            );
+        });
+    }
+
+    /// <summary>Messages beside ids, Redis Streams and etcd.</summary>
+    public static CliCommand CreateTopicsCommand()
+    {
+        var command = new CliCommand(
+            "topics",
+            "Measures messages of 100 bytes, one for each request, in turns with ids, with XADD on one Redis that flushes each write, and with puts to etcd that somebody watches.",
+            $"{CommandLinePrefix} topics --callers 64,256 --seconds 3"
+        );
+        return BenchCommand.ConfigureBenchmark(command, defaultRounds: 3, async (_, options, json, stop) =>
+        {
+            EtcdCluster.EnsureInstalled();
+            using var directory = TemporaryDirectory.Create(options.DataDirectory, requireDisk: true);
+            await using var cluster = await TemporaryCluster.StartAsync(Path.Combine(directory.Path, "ordo"), 3, stop);
+            var members = BenchMember.FromCluster(cluster);
+            await using var ids = new OrdoWorkload(members, idsPerRequest: 1);
+            await using var messages = new PublishWorkload(ids, members);
+            await using var redis = await RedisWorkload.StartAsync(Path.Combine(directory.Path, "redis"));
+            await using var etcd = await EtcdCluster.StartAsync(directory.Path, 3);
+            using var puts = new EtcdWorkload(etcd) { HasWatcher = true };
+            await BenchmarkComparison.RunAsync(
+                options,
+                [
+                    new BenchmarkSeries("messages", messages, idsPerRequest: 1),
+                    new BenchmarkSeries("ids", ids, idsPerRequest: 1),
+                    new BenchmarkSeries("redis", redis, idsPerRequest: 1),
+                    new BenchmarkSeries("etcd", puts, idsPerRequest: 1),
+                ],
+                json,
+                stop
+            );
+        });
+    }
+
+    /// <summary>Numbers of documents beside ids.</summary>
+    public static CliCommand CreateNumbersCommand()
+    {
+        var command = new CliCommand(
+            "numbers",
+            "Measures numbers with a text and a line in a register, in turns with ids.",
+            $"{CommandLinePrefix} numbers --callers 64 --rounds 15"
+        );
+        return BenchCommand.ConfigureBenchmark(command, defaultRounds: 3, async (_, options, json, stop) =>
+        {
+            using var directory = TemporaryDirectory.Create(options.DataDirectory, requireDisk: true);
+            await using var cluster = await TemporaryCluster.StartAsync(Path.Combine(directory.Path, "ordo"), 3, stop);
+            var members = BenchMember.FromCluster(cluster);
+            await using var ids = new OrdoWorkload(members, idsPerRequest: 1);
+            await using var numbers = new RegisterNumberWorkload(ids, members);
+            await BenchmarkComparison.RunAsync(
+                options,
+                [
+                    new BenchmarkSeries("ids", ids, idsPerRequest: 1),
+                    new BenchmarkSeries("numbers", numbers, idsPerRequest: 1),
+                ],
+                json,
+                stop
+            );
+        });
+    }
+
+    /// <summary>What a full register takes.</summary>
+    public static CliCommand CreateRegisterMemoryCommand()
+    {
+        var command = new CliCommand(
+            "register-memory",
+            "Prints what a million numbers take in a member's memory.",
+            $"{CommandLinePrefix} register-memory"
+        );
+        command.SetAction(_ => RegisterMemoryBench.Run());
+        return command;
+    }
+
+    /// <summary>What readers of a topic get.</summary>
+    public static CliCommand CreateReadersCommand()
+    {
+        var seconds = CliOptions.SecondsOption(
+            "--seconds",
+            "How long messages are published for each figure; 5 when it is not given.",
+            1,
+            600
+        );
+        var data = BenchCommand.CreateDataOption();
+        var command = new CliCommand(
+            "readers",
+            "Measures how soon, how fast and by how many readers the messages of a topic are read.",
+            $"{CommandLinePrefix} readers --seconds 5"
+        )
+        {
+            seconds,
+            data,
+        };
+        command.SetAction(parsed =>
+            BenchCommand.RunCancelableAsync(async stop =>
+            {
+                using var directory = TemporaryDirectory.Create(parsed.GetValue(data), requireDisk: true);
+                await using var cluster = await TemporaryCluster.StartAsync(directory.Path, 3, stop);
+                await TopicReadersBench.RunAsync(
+                    BenchMember.FromCluster(cluster),
+                    parsed.GetValue(seconds) ?? TimeSpan.FromSeconds(5),
+                    stop
+                );
+            })
+        );
+        return command;
+    }
+
+    /// <summary>What many ids cost a member.</summary>
+    public static CliCommand CreateRestartCommand()
+    {
+        var ids = CliOptions.NumberOption(
+            "--ids",
+            "How many ids are given first; 1000000 when it is not given.",
+            0,
+            MaxIds
+        );
+        var (members, data, json) = (
+            BenchCommand.CreateMembersOption(),
+            BenchCommand.CreateDataOption(),
+            CliOptions.JsonOption()
+        );
+        var command = new CliCommand(
+            "restart",
+            "Gives many ids; then prints the memory of each member, kills it, and measures how soon it is ready again.",
+            $"{CommandLinePrefix} restart --ids 100000"
+        )
+        {
+            ids,
+            members,
+            data,
+            json,
+        };
+        command.SetAction(parsed =>
+            BenchCommand.RunCancelableAsync(async stop =>
+            {
+                var result = await RestartBench.RunAsync(
+                    (int)(parsed.GetValue(ids) ?? 1_000_000),
+                    (int)(parsed.GetValue(members) ?? 3),
+                    parsed.GetValue(data),
+                    stop
+                );
+                Action<RestartResult> write = parsed.GetValue(json) ? RestartBench.WriteJson : RestartBench.WriteText;
+                write(result);
+            })
+        );
+        return command;
+    }
+
+    /// <summary>What callers notice of changes.</summary>
+    public static CliCommand CreateMembersCommand()
+    {
+        var callers = CliOptions.NumberOption("--callers", "How many ask at once. Default 32.", 1, 10_000);
+        var mebibytes = CliOptions.NumberOption(
+            "--mebibytes",
+            "How much an empty member has to get. Default 480.",
+            1,
+            900
+        );
+        var data = BenchCommand.CreateDataOption();
+        var command = new CliCommand(
+            "members",
+            "Replaces the disk of each member and restarts each, under load.",
+            $"{CommandLinePrefix} members --callers 32"
+        )
+        {
+            callers,
+            mebibytes,
+            data,
+        };
+        command.SetAction(parsed =>
+            BenchCommand.RunCancelableAsync(async stop =>
+            {
+                using var directory = TemporaryDirectory.Create(parsed.GetValue(data), requireDisk: true);
+                await MembershipChangeBench.RunAsync(
+                    directory.Path,
+                    (int)(parsed.GetValue(callers) ?? 32),
+                    (int)(parsed.GetValue(mebibytes) ?? 480),
+                    stop
+                );
+            })
+        );
+        return command;
+    }
+
+    /// <summary>The start-up time and the throughput of the fixed sequencer.</summary>
+    public static CliCommand CreateTcpIdsCommand()
+    {
+        var servers = CliOptions.NumberOption("--servers", "The number of servers. Default 5.", 1, 1000);
+        var processes = new Option<bool>("--processes") { Description = "Run each server in its own process." };
+        var callers = CliOptions.NumberOption("--callers", "The number of concurrent clients. Default 64.", 1, 10_000);
+        var seconds = CliOptions.SecondsOption("--seconds", "The duration of the load. Default 5.", 0.1, 3600);
+        var command = new CliCommand(
+            "tcp-ids",
+            "Starts the fixed sequencer, measures its start-up time and throughput, and checks that no ID is repeated.",
+            $"{CommandLinePrefix} tcp-ids --servers 5 --callers 64",
+            $"{CommandLinePrefix} tcp-ids --servers 48 --processes"
+        )
+        {
+            servers,
+            processes,
+            callers,
+            seconds,
+        };
+        command.SetAction(
+            async (parsed, stop) =>
+            {
+                var serverCount = (int)(parsed.GetValue(servers) ?? 5);
+                await using var sequencer = new SequencerProcess(serverCount, parsed.GetValue(processes));
+                var startup = await sequencer.WaitUntilReadyAsync(stop);
+                Console.Out.WriteLine($"Ready with {serverCount} servers after {startup.TotalSeconds:F2} s.");
+                var (ids, perSecond) = await TcpIdsBench.RunAsync(
+                    sequencer.Address,
+                    (int)(parsed.GetValue(callers) ?? 64),
+                    parsed.GetValue(seconds) ?? TimeSpan.FromSeconds(5),
+                    stop
+                );
+                Console.Out.WriteLine(
+                    $"{ids} distinct IDs, {perSecond:F0} per second. Servers were skipped {sequencer.SkipCount} times."
+                );
+                return 0;
+            }
+        );
+        return command;
+    }
+}

@@ -1,0 +1,103 @@
+using System.Text.Json;
+using Ordo.Cli.Bench;
+using Ordo.CommandLine;
+
+namespace Ordo.Benchmarks;
+
+/// <summary>Measures one load, or two in turns, and prints what came of it.</summary>
+internal static class BenchmarkComparison
+{
+    /// <summary>Measures and prints.</summary>
+    /// <exception cref="CommandException">Something does not answer, or an id was lost or doubled.</exception>
+    /// <exception cref="OperationCanceledException">It was stopped.</exception>
+    public static async Task RunAsync(
+        BenchOptions options,
+        IReadOnlyList<BenchmarkSeries> allSeries,
+        bool json,
+        CancellationToken stop
+    )
+    {
+        using (var progress = new ProgressLine())
+        {
+            await BenchmarkSeries.MeasureAsync(options, allSeries, progress, stop);
+        }
+
+        allSeries[0].ThrowIfViolations();
+        Action<IReadOnlyList<BenchmarkSeries>> write = json ? WriteJson : WriteText;
+        write(allSeries);
+    }
+
+    private static void WriteText(IReadOnlyList<BenchmarkSeries> allSeries)
+    {
+        foreach (var series in allSeries)
+        {
+            Console.Out.WriteLine($"{series.Name}:");
+            NextIdBenchmarkReport.WriteRuns(series);
+        }
+
+        if (allSeries.Count > 1)
+        {
+            var others = allSeries.Skip(1).ToList();
+            var table = new TextTable([
+                "callers",
+                .. others.SelectMany(other => new[] { $"{allSeries[0].Name} / {other.Name}", "round by round" }),
+            ]);
+            for (var row = 0; row < allSeries[0].BestResults.Count; row++)
+            {
+                table.AddRow([
+                    NextIdBenchmarkReport.FormatCallers(allSeries[0].BestResults[row].Plan),
+                    .. others.SelectMany(other =>
+                        new[]
+                        {
+                            $"{ComputeRatios(allSeries[0], other).ElementAt(row):F2}",
+                            FormatRatioQuartiles(allSeries[0].Rounds[row], other.Rounds[row]),
+                        }
+                    ),
+                ]);
+            }
+
+            table.Write();
+            Console.Out.WriteLine("The fastest round of each; round by round: the median, and the quartiles.");
+        }
+
+        NextIdBenchmarkReport.WriteVerificationSummary(allSeries[0]);
+    }
+
+    private static void WriteJson(IReadOnlyList<BenchmarkSeries> allSeries) =>
+        Console.Out.WriteLine(
+            JsonSerializer.Serialize(
+                new
+                {
+                    results = allSeries.ToDictionary(
+                        series => series.Name,
+                        series =>
+                            series.BestResults.Select(run =>
+                                NextIdBenchmarkReport.ToJsonObject(run, series.IdsPerRequest)
+                            )
+                    ),
+                    ratios = ComputeRatios(allSeries[0], allSeries[^1]),
+                    checkedIds = allSeries[0].CheckedIdCount,
+                }
+            )
+        );
+
+    /// <summary>
+    /// Runs that follow each other share the noise of the machine, which the fastest of each need not.
+    /// </summary>
+    private static string FormatRatioQuartiles(IReadOnlyList<LoadResult> runs, IReadOnlyList<LoadResult> baseline)
+    {
+        var ratios = runs.Zip(baseline, (result, baselineResult) =>
+                result.RequestsPerSecond / baselineResult.RequestsPerSecond
+            )
+            .Order()
+            .ToList();
+        var median = (ratios[(ratios.Count - 1) / 2] + ratios[ratios.Count / 2]) / 2;
+        return $"{median:F2} ({ratios[ratios.Count / 4]:F2} to {ratios[^(1 + (ratios.Count / 4))]:F2})";
+    }
+
+    /// <summary>How many times as fast as another load one is, for each plan.</summary>
+    private static IEnumerable<double> ComputeRatios(BenchmarkSeries series, BenchmarkSeries baseline) =>
+        series.BestResults.Zip(baseline.BestResults, (result, baselineResult) =>
+            Math.Round(result.RequestsPerSecond / baselineResult.RequestsPerSecond, 3)
+        );
+}

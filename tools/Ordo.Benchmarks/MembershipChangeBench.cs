@@ -1,0 +1,187 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using Ordo.Cli.Api;
+using Ordo.Cli.Commands;
+using Ordo.Cli.Local;
+using Ordo.Client;
+using Ordo.CommandLine;
+using Ordo.Server.Options;
+
+namespace Ordo.Benchmarks;
+
+/// <summary>
+/// What callers notice while members are replaced, promoted and restarted, and how fast an empty member catches up.
+/// </summary>
+internal sealed class MembershipChangeBench : IAsyncDisposable
+{
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan WarmUpDuration = TimeSpan.FromSeconds(10); // The members compile their code twice.
+    private static readonly TimeSpan SteadyStateDuration = TimeSpan.FromSeconds(5);
+
+    private readonly TemporaryCluster _cluster;
+    private readonly ApiServer[] _servers;
+    private readonly ApiClient _api;
+    private readonly OrdoClient[] _clients;
+    private readonly ConcurrentQueue<(long StartedAt, double LatencyMs, bool Failed)> _calls = new();
+    private readonly TextTable _table = new("while", "seconds", "ids/s", "slowest ms", "failed", "MB/s");
+    private volatile bool _isStopping;
+
+    private MembershipChangeBench(TemporaryCluster cluster)
+    {
+        _cluster = cluster;
+        _servers = [.. cluster.Members.Select(member => new ApiServer(member.Address, member.ApiPort))];
+        _api = new ApiClient(_servers);
+        _clients =
+        [
+            .. Enumerable
+                .Range(0, 4)
+                .Select(_ =>
+                {
+                    var options = new OrdoClientOptions();
+                    Array.ForEach(_servers, server => options.Endpoints.Add(server.Url));
+                    return new OrdoClient(options);
+                }),
+        ];
+    }
+
+    /// <param name="mebibytes">How much the topics hold that an empty member has to get.</param>
+    public static async Task RunAsync(string directory, int callers, int mebibytes, CancellationToken stop)
+    {
+        Environment.SetEnvironmentVariable("ORDO_topics__maxBytes", $"{1024 * 1024 * 1024}"); // For the members, which are started from here.
+        await using var cluster = await TemporaryCluster.StartAsync(directory, 3, stop);
+        await using var bench = new MembershipChangeBench(cluster);
+        await bench.FillTopicAsync(mebibytes, stop);
+        var callerTasks = Task.WhenAll(
+            Enumerable
+                .Range(0, callers)
+                .Select(caller =>
+                    Task.Run(() => bench.RunCallerAsync(bench._clients[caller % bench._clients.Length]), stop)
+                )
+        );
+        try
+        {
+            await Task.Delay(WarmUpDuration, stop);
+            await bench.MeasurePhaseAsync("nothing happens", () => Task.Delay(SteadyStateDuration, stop));
+            foreach (var member in cluster.Members)
+            {
+                await bench.MeasurePhaseAsync($"member {member.Id} is killed", () =>
+                    bench.KillMemberAsync(member, stop)
+                );
+                await bench.MeasurePhaseAsync("the others go on", () => Task.Delay(SteadyStateDuration, stop));
+                await bench.MeasurePhaseAsync("it has lost its disk and joins anew", () =>
+                    bench.ReplaceMemberAsync(member, stop)
+                );
+                await bench.MeasurePhaseAsync(
+                    "it catches up until it votes",
+                    () => bench.WaitUntilVoterAsync(member, stop),
+                    mebibytes
+                );
+            }
+
+            foreach (var member in cluster.Members)
+            {
+                await bench.MeasurePhaseAsync($"member {member.Id} is restarted", () =>
+                    bench.RestartMemberAsync(member, stop)
+                );
+            }
+        }
+        finally
+        {
+            bench._isStopping = true;
+            await callerTasks.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        bench._table.Write();
+    }
+
+    public async ValueTask DisposeAsync() =>
+        await Task.WhenAll(_clients.Select(client => client.DisposeAsync().AsTask()));
+
+    private async Task FillTopicAsync(int mebibytes, CancellationToken stop)
+    {
+        var data = new byte[512 * 1024];
+        Random.Shared.NextBytes(data);
+        await Parallel.ForEachAsync(
+            Enumerable.Range(0, 2 * mebibytes),
+            new ParallelOptions { MaxDegreeOfParallelism = 8, CancellationToken = stop },
+            async (_, cancellation) =>
+                await _clients[0].GetTopic("filling").PublishAsync(data, cancellationToken: cancellation)
+        );
+    }
+
+    private async Task RunCallerAsync(OrdoClient client)
+    {
+        while (!_isStopping)
+        {
+            var startedAt = Stopwatch.GetTimestamp();
+            var failed = false;
+            try
+            {
+                await client.GetSequence("ids").NextAsync();
+            }
+            catch (OrdoException)
+            {
+                failed = true;
+            }
+
+            _calls.Enqueue((startedAt, Stopwatch.GetElapsedTime(startedAt).TotalMilliseconds, failed));
+        }
+    }
+
+    private async Task MeasurePhaseAsync(string phaseName, Func<Task> action, int mebibytes = 0)
+    {
+        var initialCallCount = _calls.Count;
+        var startedAt = Stopwatch.GetTimestamp();
+        await action();
+        var seconds = Stopwatch.GetElapsedTime(startedAt).TotalSeconds;
+        var calls = _calls.Skip(initialCallCount).ToList();
+        _table.AddRow(
+            phaseName,
+            $"{seconds:F1}",
+            $"{calls.Count / seconds:F0}",
+            $"{calls.Max(call => call.LatencyMs):F0}",
+            $"{calls.Count(call => call.Failed)}",
+            mebibytes == 0 ? "" : $"{mebibytes * 1.048576 / seconds:F0}"
+        );
+        StandardError.WriteLine($"{phaseName}: {seconds:F1} s");
+    }
+
+    private async Task KillMemberAsync(ClusterFileMember member, CancellationToken stop)
+    {
+        await _cluster.KillAsync(member);
+        await Task.Delay(SteadyStateDuration, stop); // Callers find the other members, which compile what they have not done before.
+    }
+
+    private async Task ReplaceMemberAsync(ClusterFileMember member, CancellationToken stop)
+    {
+        Directory.Delete(_cluster.GetDataDirectory(member), recursive: true);
+        _api.Send(new ApiRequest("POST", "/v1/cluster/members") { Body = $$"""{"replace":{{member.Id}}}""" });
+        _cluster.StartMember(member);
+        while (FetchRole(member) is "awaited")
+        {
+            await Task.Delay(PollInterval, stop);
+        }
+    }
+
+    private async Task WaitUntilVoterAsync(ClusterFileMember member, CancellationToken stop)
+    {
+        while (FetchRole(member) is not ("follower" or "leader"))
+        {
+            await Task.Delay(PollInterval, stop);
+        }
+    }
+
+    private async Task RestartMemberAsync(ClusterFileMember member, CancellationToken stop)
+    {
+        await _cluster.StopAsync(member);
+        _cluster.StartMember(member);
+        await _cluster.WaitUntilReadyAsync(member, stop);
+    }
+
+    private string FetchRole(ClusterFileMember member) =>
+        ClusterCommand
+            .FetchStatus(_servers, TimeSpan.FromSeconds(5))
+            .GetArrayItems("members")
+            .First(row => row.GetDisplayText("id") == $"{member.Id}")
+            .GetDisplayText("role");
+}

@@ -1,0 +1,57 @@
+using Ordo.Cli.Api;
+using Ordo.Cli.Bench;
+using Ordo.Client;
+
+namespace Ordo.Benchmarks.Registers;
+
+/// <summary>
+/// Numbers for documents, one for each request, over the same clients as ids: each has a text, and a line in a
+/// register.
+/// </summary>
+internal sealed class RegisterNumberWorkload(OrdoWorkload idWorkload, IReadOnlyList<BenchMember> members)
+    : IWorkload,
+        IAsyncDisposable
+{
+    private static readonly DateOnly DocumentDate = new(2026, 12, 24);
+
+    private readonly OrdoClient[] _clients =
+    [
+        .. members.Select(member => new OrdoClient(new OrdoClientOptions { Endpoints = { member.Server.Url } })),
+    ];
+    private readonly ApiClient _api = new([.. members.Select(member => member.Server)]);
+    private ISequence[] _sequences = [];
+    private int _runCount;
+
+    public int MemberCount => members.Count;
+
+    public Task<int> FindLeaderAsync(CancellationToken stop) => idWorkload.FindLeaderAsync(stop);
+
+    /// <summary>Every run begins with an empty register: all that it was given is called archived.</summary>
+    public void BeginRun()
+    {
+        if (_runCount > 0)
+        {
+            _api.Send(
+                new ApiRequest("POST", $"/v1/sequences/{_sequences[0].Name}/archive")
+                {
+                    Body = $"{{\"position\":{long.MaxValue}}}",
+                }
+            );
+        }
+
+        _runCount++;
+        _sequences = [.. _clients.Select(client => client.GetSequence($"bench-numbers-{_runCount}"))];
+        _sequences[0]
+            .CreateAsync(new NumberFormat("INV-{yyyy}-{id:00000}", NumberPeriod.Year))
+            .GetAwaiter()
+            .GetResult();
+    }
+
+    public async ValueTask<long> SendRequestAsync(int member) =>
+        (await _sequences[member].NextAsync(DocumentDate)).First;
+
+    public MemberResourceUsage GetResourceUsage() => idWorkload.GetResourceUsage();
+
+    public async ValueTask DisposeAsync() =>
+        await Task.WhenAll(_clients.Select(client => client.DisposeAsync().AsTask()));
+}

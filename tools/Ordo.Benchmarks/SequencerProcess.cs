@@ -1,0 +1,67 @@
+using System.Diagnostics;
+using Ordo.Cli.Local;
+using Ordo.CommandLine;
+
+namespace Ordo.Benchmarks;
+
+/// <summary>A child process that runs <c>ordo classic sequencer</c> on free ports and in an empty directory.</summary>
+internal sealed class SequencerProcess : IAsyncDisposable
+{
+    private const string ReadyLine = "Sequencer is now accepting connections...";
+
+    private readonly TemporaryDirectory _directory = TemporaryDirectory.Create(parent: null, requireDisk: true);
+    private readonly TaskCompletionSource<TimeSpan> _ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly ChildProcess _process;
+    private int _skipCount;
+
+    public SequencerProcess(int servers, bool useSeparateProcesses)
+    {
+        var port = LocalPorts.FindFreePorts(servers + 1);
+        Address = new HostAndPort("127.0.0.1", port);
+        var config = Path.Combine(_directory.Path, "config.py");
+        File.WriteAllText(
+            config,
+            $"HOST = '127.0.0.1'\nsequencer_port = {port}\nstart_port = {port + 1}\nprocess_count = {servers}\n"
+        );
+        string[] arguments =
+        [
+            "classic",
+            "sequencer",
+            "--config",
+            config,
+            "--data",
+            Path.Combine(_directory.Path, "data"),
+        ];
+        var startedAt = Stopwatch.GetTimestamp();
+        _process = ChildProcess.Start(useSeparateProcesses ? [.. arguments, "--processes"] : arguments, line =>
+        {
+            if (line == ReadyLine)
+            {
+                _ready.SetResult(Stopwatch.GetElapsedTime(startedAt));
+            }
+            else if (line.EndsWith("Clients no longer wait for it.", StringComparison.Ordinal))
+            {
+                Interlocked.Increment(ref _skipCount);
+            }
+        });
+    }
+
+    public HostAndPort Address { get; }
+
+    /// <summary>How often the sequencer has skipped a server. A valid measurement has no skips.</summary>
+    public int SkipCount => Volatile.Read(ref _skipCount);
+
+    /// <summary>Waits until the sequencer accepts connections, and returns how long its start took.</summary>
+    public async Task<TimeSpan> WaitUntilReadyAsync(CancellationToken stop)
+    {
+        await Task.WhenAny(_ready.Task, _process.Exited).WaitAsync(stop);
+        return _ready.Task.IsCompleted ? await _ready.Task : throw new CommandException("The sequencer did not start.");
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _process.StopAsync();
+        _process.Dispose();
+        _directory.Dispose();
+    }
+}

@@ -1,0 +1,41 @@
+using Ordo.Cli.Bench;
+using Ordo.Client;
+
+namespace Ordo.Benchmarks.Topics;
+
+/// <summary>Messages of 100 bytes, one for each request, over the same clients as ids.</summary>
+internal sealed class PublishWorkload(OrdoWorkload idWorkload, IReadOnlyList<BenchMember> members)
+    : IWorkload,
+        IAsyncDisposable
+{
+    private static readonly byte[] Message = new byte[100];
+
+    private readonly OrdoClient[] _clients =
+    [
+        .. members.Select(member => new OrdoClient(new OrdoClientOptions { Endpoints = { member.Server.Url } })),
+    ];
+    private ITopic[] _topics = [];
+    private int _runCount;
+
+    public int MemberCount => members.Count;
+
+    public Task<int> FindLeaderAsync(CancellationToken stop) => idWorkload.FindLeaderAsync(stop);
+
+    public void BeginRun()
+    {
+        if (_runCount > 0)
+        {
+            _topics[0].RemoveAsync().GetAwaiter().GetResult(); // Every run begins with as much room.
+        }
+
+        _runCount++;
+        _topics = [.. _clients.Select(client => client.GetTopic($"bench-{_runCount}"))];
+    }
+
+    public ValueTask<long> SendRequestAsync(int member) => _topics[member].PublishAsync(Message);
+
+    public MemberResourceUsage GetResourceUsage() => idWorkload.GetResourceUsage();
+
+    public async ValueTask DisposeAsync() =>
+        await Task.WhenAll(_clients.Select(client => client.DisposeAsync().AsTask()));
+}

@@ -1,0 +1,209 @@
+using System.Buffers.Binary;
+using System.Diagnostics;
+using Ordo.Cli.Bench;
+using Ordo.Client;
+using Ordo.CommandLine;
+
+namespace Ordo.Benchmarks.Topics;
+
+/// <summary>What readers of a topic get: how soon, how fast from the beginning, and how many of them keep up.</summary>
+internal static class TopicReadersBench
+{
+    private const int ReaderCount = 1000;
+    private const int WarmUpSeconds = 3; // Until then both sides compile.
+
+    /// <summary>Runs the three, one after the other, on a cluster of its own.</summary>
+    public static async Task RunAsync(IReadOnlyList<BenchMember> members, TimeSpan duration, CancellationToken stop)
+    {
+        await using var publisher = new OrdoClient(new OrdoClientOptions { Endpoints = { members[0].Server.Url } });
+        await using var reader = new OrdoClient(new OrdoClientOptions { Endpoints = { members[1].Server.Url } });
+        var table = new TextTable("what", "figure");
+        var (p50, p99) = await MeasureLatencyAsync(
+            publisher.GetTopic("delay"),
+            reader.GetTopic("delay"),
+            perSecond: 1000,
+            duration,
+            stop
+        );
+        table.AddRow("publish to reader at another member, 1000/s, p50 ms", $"{p50:F2}");
+        table.AddRow("p99 ms", $"{p99:F2}");
+        table.AddRow(
+            "replay by one reader, messages/s",
+            $"{await MeasureReplayAsync(publisher.GetTopic("replay"), reader.GetTopic("replay"), stop):F0}"
+        );
+        var (received, expected, slowest) = await MeasureFanOutAsync(
+            members,
+            publisher.GetTopic("crowd"),
+            duration,
+            stop
+        );
+        table.AddRow($"{ReaderCount} readers, 100 messages/s: all have the last one after, ms", $"{slowest:F0}");
+        table.Write();
+        if (received != expected)
+        {
+            throw new CommandException($"A message was lost or doubled: {received} were read, not {expected}.");
+        }
+
+        Console.Out.WriteLine($"No message was lost or doubled: {received} read.");
+    }
+
+    private static async Task<(double P50, double P99)> MeasureLatencyAsync(
+        ITopic publisher,
+        ITopic reader,
+        int perSecond,
+        TimeSpan duration,
+        CancellationToken stop
+    )
+    {
+        await publisher.CreateAsync(cancellationToken: stop);
+        var count = (int)(perSecond * (duration.TotalSeconds + WarmUpSeconds));
+        var latencies = new List<double>(count);
+        var reading = Task.Run(
+            async () =>
+            {
+                await foreach (var message in reader.ReadAsync(1, stop))
+                {
+                    latencies.Add(
+                        Stopwatch
+                            .GetElapsedTime(BinaryPrimitives.ReadInt64LittleEndian(message.Data.Span))
+                            .TotalMilliseconds
+                    );
+                    if (latencies.Count == count)
+                    {
+                        break;
+                    }
+                }
+            },
+            stop
+        );
+        await PublishAtRateAsync(
+            count,
+            perSecond,
+            () => publisher.PublishAsync(CreateTimestampedMessage(), cancellationToken: stop),
+            stop
+        );
+        await reading;
+        var measured = latencies[(WarmUpSeconds * perSecond)..];
+        measured.Sort();
+        return (measured[measured.Count / 2], measured[measured.Count * 99 / 100]);
+    }
+
+    private static async Task<double> MeasureReplayAsync(ITopic publisher, ITopic reader, CancellationToken stop)
+    {
+        const int batches = 1000;
+        var batch = Enumerable.Repeat(new NewMessage(new byte[100]), 1000).ToArray();
+        for (var sent = 0; sent < batches; sent += 10)
+        {
+            await Task.WhenAll(
+                Enumerable.Range(0, 10).Select(_ => publisher.PublishAsync(batch, cancellationToken: stop).AsTask())
+            );
+        }
+
+        var best = 0.0;
+        for (var round = 0; round < 3; round++)
+        {
+            var startedAt = Stopwatch.GetTimestamp();
+            await foreach (var message in reader.ReadAsync(1, stop))
+            {
+                if (message.Offset == batches * batch.Length)
+                {
+                    break;
+                }
+            }
+
+            best = Math.Max(best, batches * batch.Length / Stopwatch.GetElapsedTime(startedAt).TotalSeconds);
+        }
+
+        return best;
+    }
+
+    private static async Task<(long Received, long Expected, double SlowestMs)> MeasureFanOutAsync(
+        IReadOnlyList<BenchMember> members,
+        ITopic publisher,
+        TimeSpan duration,
+        CancellationToken stop
+    )
+    {
+        await publisher.CreateAsync(cancellationToken: stop);
+        var clients = members
+            .Select(member => new OrdoClient(new OrdoClientOptions { Endpoints = { member.Server.Url } }))
+            .ToList();
+        var count = (int)(100 * duration.TotalSeconds);
+        var received = 0L;
+        var slowest = 0.0;
+        var gate = new Lock();
+        var reading = Enumerable
+            .Range(0, ReaderCount)
+            .Select(index =>
+                Task.Run(
+                    async () =>
+                    {
+                        var last = 0.0;
+                        await foreach (
+                            var message in clients[index % clients.Count].GetTopic("crowd").ReadAsync(1, stop)
+                        )
+                        {
+                            Interlocked.Increment(ref received);
+                            if (message.Offset == count)
+                            {
+                                last = Stopwatch
+                                    .GetElapsedTime(BinaryPrimitives.ReadInt64LittleEndian(message.Data.Span))
+                                    .TotalMilliseconds;
+                                break;
+                            }
+                        }
+
+                        lock (gate)
+                        {
+                            slowest = Math.Max(slowest, last);
+                        }
+                    },
+                    stop
+                )
+            )
+            .ToList();
+        await PublishAtRateAsync(
+            count,
+            100,
+            () => publisher.PublishAsync(CreateTimestampedMessage(), cancellationToken: stop),
+            stop
+        );
+        await Task.WhenAll(reading);
+        clients.ForEach(client => client.Dispose());
+        return (received, (long)count * ReaderCount, slowest);
+    }
+
+    /// <summary>Publishes at an even pace, whether or not answers have come.</summary>
+    private static async Task PublishAtRateAsync(
+        int count,
+        int perSecond,
+        Func<ValueTask<long>> publish,
+        CancellationToken stop
+    )
+    {
+        var startedAt = Stopwatch.GetTimestamp();
+        var publishTasks = new List<Task>(count);
+        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(1));
+        while (publishTasks.Count < count)
+        {
+            await timer.WaitForNextTickAsync(stop);
+            for (
+                var dueCount = Math.Min(count, (int)(Stopwatch.GetElapsedTime(startedAt).TotalSeconds * perSecond));
+                publishTasks.Count < dueCount;
+
+            )
+            {
+                publishTasks.Add(publish().AsTask());
+            }
+        }
+
+        await Task.WhenAll(publishTasks);
+    }
+
+    private static byte[] CreateTimestampedMessage()
+    {
+        var message = new byte[100];
+        BinaryPrimitives.WriteInt64LittleEndian(message, Stopwatch.GetTimestamp());
+        return message;
+    }
+}

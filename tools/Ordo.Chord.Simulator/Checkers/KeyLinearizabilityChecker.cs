@@ -1,0 +1,173 @@
+using Ordo.Chord.Core.Messages;
+using Ordo.Primitives;
+using Ordo.Simulation;
+
+namespace Ordo.Chord.Simulator;
+
+/// <summary>
+/// For each key there is an order of its operations, each somewhere between its beginning and its end, in which every
+/// answer is right (Herlihy and Wing 1990). The search is that of Wing and Gong (1993) with Lowe's memory of what was
+/// tried. An operation whose end nobody knows has until the end of time.
+/// </summary>
+internal static class KeyLinearizabilityChecker
+{
+    /// <summary>A search longer than this says nothing: the key is counted as not checked.</summary>
+    private const int MaxSearchSteps = 4_000_000;
+
+    /// <summary>Throws when the answers about some key fit no order.</summary>
+    /// <returns>How many keys were too hard to check.</returns>
+    public static int Check(OperationHistory history)
+    {
+        var inconclusiveCount = 0;
+        foreach (var (key, operations) in history.OperationsByKey)
+        {
+            switch (new LinearizationSearch(operations).Run())
+            {
+                case null:
+                    inconclusiveCount++;
+                    break;
+                case false:
+                    throw new InvariantViolationException(
+                        nameof(KeyLinearizabilityChecker),
+                        $"no order explains the answers about '{key}':\n  {string.Join("\n  ", operations)}"
+                    );
+            }
+        }
+
+        return inconclusiveCount;
+    }
+
+    /// <summary>Whether some order explains the answers about one key; null when the search was given up.</summary>
+    public static bool? IsLinearizable(IReadOnlyList<KeyOperation> operations) =>
+        new LinearizationSearch(operations).Run();
+
+    /// <summary>The text after an operation; false when the answer it got was wrong for the text before.</summary>
+    private static bool TryApply(KeyOperation operation, string? before, out string? after)
+    {
+        after = before;
+        var isOutcomeKnown = operation.IsOutcomeKnown;
+        switch (operation.Kind)
+        {
+            case OperationKind.Put:
+                after = operation.Text;
+                return true;
+            case OperationKind.PutIfAbsent:
+                after = before ?? operation.Text;
+                return !isOutcomeKnown || operation.Outcome == OutcomeKind.Success == before is null;
+            case OperationKind.Remove:
+                after = null;
+                return !isOutcomeKnown || operation.Outcome == OutcomeKind.Success == before is not null;
+            case OperationKind.Get:
+                return operation.ReturnedText == before;
+            default:
+                return operation.Outcome == OutcomeKind.Success == before is not null;
+        }
+    }
+
+    private sealed class LinearizationSearch
+    {
+        private readonly List<KeyOperation> _operations;
+        private readonly bool[] _isLinearized;
+        private readonly HashSet<(ulong, ulong, string?)> _visitedStates = [];
+        private readonly ulong[] _operationHashes;
+        private int _remainingCount;
+        private int _stepCount;
+        private (ulong A, ulong B) _linearizedSetHash;
+
+        public LinearizationSearch(IReadOnlyList<KeyOperation> operations)
+        {
+            // What was refused was not begun, and a read without an answer says nothing.
+            _operations =
+            [
+                .. operations
+                    .Where(operation =>
+                        operation.IsOutcomeKnown ? operation.Outcome != OutcomeKind.Rejected : operation.IsWrite
+                    )
+                    .OrderBy(operation => operation.StartedAt.Microseconds),
+            ];
+            _isLinearized = new bool[_operations.Count];
+            var random = new SeededRandom(1);
+            _operationHashes = new ulong[_operations.Count * 2];
+            for (var i = 0; i < _operationHashes.Length; i++)
+            {
+                _operationHashes[i] = random.NextUInt64();
+            }
+
+            _remainingCount = _operations.Count(operation => operation.IsOutcomeKnown);
+        }
+
+        public bool? Run()
+        {
+            var found = SearchFrom(0, null);
+            return _stepCount > MaxSearchSteps ? null : found;
+        }
+
+        /// <summary>
+        /// Whether the operations that are left can go on from a text. All before <paramref name="first"/> are done.
+        /// </summary>
+        private bool SearchFrom(int first, string? text)
+        {
+            if (_remainingCount == 0)
+            {
+                return true;
+            }
+
+            if (
+                ++_stepCount > MaxSearchSteps
+                || !_visitedStates.Add((_linearizedSetHash.A, _linearizedSetHash.B, text))
+            )
+            {
+                return false;
+            }
+
+            while (_isLinearized[first])
+            {
+                first++;
+            }
+
+            var earliestEnd = Instant.DistantFuture;
+            for (var i = first; i < _operations.Count && _operations[i].StartedAt <= earliestEnd; i++)
+            {
+                if (!_isLinearized[i])
+                {
+                    earliestEnd = Instant.Min(
+                        earliestEnd,
+                        _operations[i].IsOutcomeKnown ? _operations[i].CompletedAt : Instant.DistantFuture
+                    );
+                }
+            }
+
+            for (var i = first; i < _operations.Count && _operations[i].StartedAt <= earliestEnd; i++)
+            {
+                if (
+                    !_isLinearized[i]
+                    && TryApply(_operations[i], text, out var after)
+                    && TryLinearizeNext(i, first, after)
+                )
+                {
+                    return true;
+                }
+            }
+
+            return false;
+        }
+
+        private bool TryLinearizeNext(int i, int first, string? after)
+        {
+            SetLinearized(i, isLinearized: true);
+            var found = SearchFrom(first, after);
+            SetLinearized(i, isLinearized: false);
+            return found;
+        }
+
+        private void SetLinearized(int i, bool isLinearized)
+        {
+            _isLinearized[i] = isLinearized;
+            _linearizedSetHash = (
+                _linearizedSetHash.A ^ _operationHashes[2 * i],
+                _linearizedSetHash.B ^ _operationHashes[(2 * i) + 1]
+            );
+            _remainingCount -= _operations[i].IsOutcomeKnown ? (isLinearized ? 1 : -1) : 0;
+        }
+    }
+}

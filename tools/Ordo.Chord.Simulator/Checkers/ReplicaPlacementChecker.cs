@@ -1,0 +1,56 @@
+using Ordo.Chord.Core.Keys;
+
+namespace Ordo.Chord.Simulator;
+
+/// <summary>
+/// Each key with a text is on its owner and on the nodes that hold its copies, in the same state, and nowhere else.
+/// </summary>
+internal sealed class ReplicaPlacementChecker : IRingChecker
+{
+    public string? Validate(GlobalRingState ring)
+    {
+        var expected = new Dictionary<SimulatedChordNode, long>();
+        for (var i = 0; i < ring.Nodes.Count; i++)
+        {
+            var owner = ring.Nodes[i];
+            var replicas = ring.GetReplicaSet(i);
+            foreach (var entry in owner.Machine.Store.GetRange(ring.GetNodeAt(i - 1).Self.Id, owner.Self.Id))
+            {
+                if (!entry.IsTombstone && ValidateReplicaVersions(replicas, entry) is { } error)
+                {
+                    return $"'{entry.Name.Key}' of {owner.Self} {error}";
+                }
+            }
+
+            foreach (var replica in replicas)
+            {
+                expected[replica] =
+                    expected.GetValueOrDefault(replica)
+                    + owner.Machine.Store.CountLiveKeys(ring.GetNodeAt(i - 1).Self.Id, owner.Self.Id);
+            }
+        }
+
+        foreach (var node in ring.Nodes)
+        {
+            if (node.Machine.Store.LiveKeyCount != expected.GetValueOrDefault(node))
+            {
+                return $"{node.Self} holds {node.Machine.Store.LiveKeyCount} texts instead of {expected.GetValueOrDefault(node)}";
+            }
+        }
+
+        return null;
+    }
+
+    private static string? ValidateReplicaVersions(List<SimulatedChordNode> replicas, StoreEntry entry)
+    {
+        foreach (var replica in replicas)
+        {
+            if (GlobalRingState.GetLiveVersion(replica, entry.Name) != entry.Version)
+            {
+                return $"is {GlobalRingState.GetLiveVersion(replica, entry.Name)} at {replica.Self} instead of {entry.Version}";
+            }
+        }
+
+        return null;
+    }
+}

@@ -1,0 +1,123 @@
+using Ordo.Chord.Core.Messages;
+using Ordo.Primitives;
+
+namespace Ordo.Chord.Simulator;
+
+/// <summary>A client: one operation after the other, each at any node, on a few hot keys and many cold ones.</summary>
+internal sealed class ChurnClient(ChordSimulationWorld world, OperationHistory history, KeyPicker keys, int number)
+{
+    private static readonly TimeSpan MaxThinkTime = TimeSpan.FromMilliseconds(60);
+    private static readonly TimeSpan OperationTimeout = TimeSpan.FromSeconds(12);
+
+    private readonly SeededRandom _random = new(world.Random.NextUInt64());
+    private readonly List<SimulatedChordNode> _members = [];
+    private (string Key, KeyOperation Operation)? _pending;
+    private bool _isTimerSet;
+    private long _textCount;
+
+    /// <summary>Whether it begins nothing more.</summary>
+    public bool IsStopped { get; set; }
+
+    /// <summary>How many operations ended as wanted or with a clear no.</summary>
+    public long CompletedCount { get; private set; }
+
+    /// <summary>Begins.</summary>
+    public void Start() =>
+        world.Events.ScheduleAfter(_random.NextInRange(TimeSpan.Zero, MaxThinkTime), SubmitNextOperation);
+
+    private void SubmitNextOperation()
+    {
+        if (IsStopped)
+        {
+            return;
+        }
+
+        if (PickMember() is not { } node)
+        {
+            Start();
+            return;
+        }
+
+        var key = keys.PickKey(_random);
+        var kind = PickOperationKind();
+        var text = kind is OperationKind.PutIfAbsent or OperationKind.Put ? $"{number}.{++_textCount}" : null;
+        var operation = new KeyOperation(kind, text, world.Now);
+        history.Add(key, operation);
+        _pending = (key, operation);
+        node.Submit(kind, key, text, outcome =>
+        {
+            if (_pending?.Operation == operation)
+            {
+                operation.Complete(world.Now, outcome.Kind, outcome.Text);
+                CompletedCount += operation.IsOutcomeKnown ? 1 : 0;
+                EndOperation();
+            }
+        });
+
+        if (!_isTimerSet)
+        {
+            CheckTimeout();
+        }
+    }
+
+    /// <summary>
+    /// Gives up on an operation whose node has crashed. One timer serves all operations, which keeps the event queue
+    /// small.
+    /// </summary>
+    private void CheckTimeout()
+    {
+        _isTimerSet = false;
+        if (_pending is not { Operation: var operation })
+        {
+            return;
+        }
+
+        if (world.Now >= operation.StartedAt + OperationTimeout)
+        {
+            EndOperation();
+            return;
+        }
+
+        _isTimerSet = true;
+        world.Events.ScheduleAt(operation.StartedAt + OperationTimeout, CheckTimeout);
+    }
+
+    private void EndOperation()
+    {
+        var (key, operation) = _pending!.Value;
+        _pending = null;
+        keys.RecordOutcome(key, operation);
+        Start();
+    }
+
+    private OperationKind PickOperationKind() =>
+        _random.Next(10) switch
+        {
+            < 2 => OperationKind.PutIfAbsent,
+            < 4 => OperationKind.Put,
+            < 6 => OperationKind.Remove,
+            < 7 => OperationKind.Find,
+            _ => OperationKind.Get,
+        };
+
+    private SimulatedChordNode? PickMember()
+    {
+        _members.Clear();
+        foreach (var host in world.Hosts)
+        {
+            foreach (var node in host.Nodes)
+            {
+                if (
+                    node.IsOnRing
+                    && !host.IsPaused
+                    && node.Machine.State == Ordo.Chord.Core.Maintenance.NodeState.Member
+                )
+                {
+                    _members.Add(node);
+                }
+            }
+        }
+
+        return _members.Count == 0 ? null : _members[_random.Next(_members.Count)];
+    }
+}

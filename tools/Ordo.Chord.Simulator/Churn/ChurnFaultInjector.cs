@@ -1,0 +1,437 @@
+using Ordo.Chord.Core;
+using Ordo.Chord.Core.Maintenance;
+using Ordo.Primitives;
+using Ordo.Simulation;
+
+namespace Ordo.Chord.Simulator;
+
+/// <summary>What happens to the ring of a seed, one thing after the other, and how often each kind did.</summary>
+internal sealed class ChurnFaultInjector(ChordSimulationWorld world, ChurnProfile profile)
+{
+    private static readonly TimeSpan LeavePollInterval = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan JoinTimeout = TimeSpan.FromSeconds(60);
+
+    private readonly SeededRandom _random = new(world.Random.NextUInt64());
+    private readonly Dictionary<string, long> _counts = [];
+    private readonly List<SimulatedChordHost> _pausedHosts = [];
+    private bool _isPartitioned;
+
+    /// <summary>Every kind there is.</summary>
+    public static IReadOnlyList<string> Kinds { get; } =
+    [
+        "join",
+        "join with an end at once",
+        "leave",
+        "leave of neighbours",
+        "leave right after a join",
+        "crash",
+        "crash of neighbours",
+        "silent crash",
+        "restart at once",
+        "pause",
+        "long pause",
+        "partition",
+        "message lost",
+        "message late",
+    ];
+
+    /// <summary>How often each kind happened.</summary>
+    public IReadOnlyDictionary<string, long> Counts => _counts;
+
+    /// <summary>When the network broke first.</summary>
+    public Instant FirstPartitionAt { get; private set; } = Instant.DistantFuture;
+
+    /// <summary>Whether the next fault may only come once the ring has settled.</summary>
+    public bool RequiresConvergence { get; private set; }
+
+    /// <summary>Brings the first nodes onto a ring.</summary>
+    public void CreateInitialRing()
+    {
+        var first = AddHost();
+        foreach (var node in first.Nodes)
+        {
+            if (node == first.Nodes[0])
+            {
+                node.CreateRing();
+            }
+            else
+            {
+                node.Join(first.Nodes[0].Self);
+            }
+        }
+
+        for (var i = 1; i < profile.HostCount; i++)
+        {
+            var host = AddHost();
+            if (!profile.StartsWithOneHost)
+            {
+                Join(host, seedHosts: [first]);
+            }
+        }
+    }
+
+    /// <summary>Lets a host join. As soon as it is in the ring, some or all of the other hosts leave at once.</summary>
+    public void LeaveImmediatelyAfterJoin()
+    {
+        var oldHosts = GetMemberHosts();
+        var newHost = AddHost();
+        Join(newHost);
+        if (!world.RunUntil(() => GetMemberHosts().Contains(newHost), JoinTimeout, TimeSpan.FromMilliseconds(1)))
+        {
+            throw new InvariantViolationException(
+                "Settles",
+                $"{newHost.Address} has not joined after {JoinTimeout.TotalSeconds} s"
+            );
+        }
+
+        world.RunFor(_random.NextInRange(TimeSpan.Zero, TimeSpan.FromMilliseconds(_random.NextBool(0.5) ? 2 : 200)));
+        var count = _random.NextBool(0.5) ? oldHosts.Count : 1 + _random.Next(oldHosts.Count);
+        Leave(PickAdjacentHosts(oldHosts, count), "leave right after a join");
+    }
+
+    /// <summary>One fault.</summary>
+    /// <param name="isConverged">
+    /// Whether the ring has settled since the last one: only then every key is on as many nodes as it should be, and
+    /// some of those may go at once.
+    /// </param>
+    public void InjectNextFault(bool isConverged)
+    {
+        RequiresConvergence = false;
+        var hosts = GetMemberHosts();
+        var kind = _random.Next(
+            profile.Mode == ChurnMode.Reliable ? 6
+            : profile.Mode == ChurnMode.Lossy ? 9
+            : 11
+        );
+        switch (kind)
+        {
+            case 0 or 1:
+            case >= 4 when !isConverged:
+                JoinNewHost(hosts);
+                break;
+            case 2:
+                LeaveAdjacentHosts(hosts, 1, "leave");
+                break;
+            case 3:
+                LeaveAdjacentHosts(hosts, 2 + _random.Next(2), "leave of neighbours");
+                break;
+            case 4 or 5:
+                CrashAdjacentHosts(hosts);
+                break;
+            case 6 or 7 or 8:
+                PauseAdjacentHosts(hosts);
+                break;
+            default:
+                PartitionNetwork(hosts);
+                break;
+        }
+    }
+
+    /// <summary>Ends everything that goes on: processes that stand still go on, the network is whole.</summary>
+    public void ClearFaults()
+    {
+        foreach (var host in _pausedHosts)
+        {
+            Resume(host);
+        }
+
+        _pausedHosts.Clear();
+        if (_isPartitioned)
+        {
+            world.HealPartition();
+            _isPartitioned = false;
+        }
+    }
+
+    /// <summary>Counts what the network did.</summary>
+    public void CountNetworkFaults()
+    {
+        RecordFault("message lost", world.Network.Profile.LossChance > 0 ? world.Network.LostCount : 0);
+        RecordFault("message late", world.Network.DelayedCount);
+    }
+
+    private void JoinNewHost(List<SimulatedChordHost> hosts)
+    {
+        if (hosts.Count >= profile.MaxHosts)
+        {
+            LeaveAdjacentHosts(hosts, 1, "leave");
+            return;
+        }
+
+        var host = AddHost();
+        Join(host);
+        RecordFault("join");
+        if (profile.Options.ReplicationFactor > 1 && _random.NextBool(0.2))
+        {
+            RecordFault("join with an end at once");
+            world.Events.ScheduleAfter(_random.NextInRange(TimeSpan.Zero, TimeSpan.FromMilliseconds(60)), () =>
+                Kill(host, _random.NextBool(0.5))
+            );
+            RequiresConvergence = true;
+        }
+    }
+
+    private void LeaveAdjacentHosts(List<SimulatedChordHost> hosts, int count, string kind) =>
+        Leave(PickAdjacentHosts(hosts, Math.Min(count, hosts.Count - 1)), kind);
+
+    private void Leave(List<SimulatedChordHost> hosts, string kind)
+    {
+        // A crash meanwhile would be one more that is gone at the same time.
+        RequiresConvergence = true;
+        foreach (var host in hosts)
+        {
+            RecordFault(kind);
+            foreach (var node in host.Nodes)
+            {
+                node.Leave();
+            }
+
+            StopHostAfterLeave(host, host.Incarnation);
+        }
+    }
+
+    /// <summary>Ends a process once it has left. Another host always stays, so every handover must succeed.</summary>
+    private void StopHostAfterLeave(SimulatedChordHost host, int incarnation) =>
+        world.Events.ScheduleAfter(LeavePollInterval, () =>
+        {
+            if (!host.IsRunning || host.Incarnation != incarnation)
+            {
+                return;
+            }
+
+            foreach (var node in host.Nodes)
+            {
+                if (node.Machine.State != NodeState.Left)
+                {
+                    StopHostAfterLeave(host, incarnation);
+                    return;
+                }
+
+                if (node.Machine.LeaveError is { } error)
+                {
+                    throw new InvariantViolationException(
+                        "HandoverSucceeds",
+                        $"{node.Self} could not hand over its keys: {error}"
+                    );
+                }
+            }
+
+            Kill(host, resetsConnections: true);
+        });
+
+    /// <summary>Fewer neighbours than there are copies end at once.</summary>
+    private void CrashAdjacentHosts(List<SimulatedChordHost> hosts)
+    {
+        var maxFailures = GetMaxConcurrentFailures(hosts);
+        if (maxFailures < 1)
+        {
+            JoinNewHost(hosts);
+            return;
+        }
+
+        RequiresConvergence = true;
+        var count = 1 + _random.Next(maxFailures);
+        var resetsConnections = _random.NextBool(0.6);
+        var restarts = _random.NextBool(0.3);
+        foreach (var host in PickAdjacentHosts(hosts, count))
+        {
+            RecordFault(
+                restarts ? "restart at once"
+                : !resetsConnections ? "silent crash"
+                : count > 1 ? "crash of neighbours"
+                : "crash"
+            );
+            var nodeIds = new List<SimulatedChordNode>(host.Nodes).ConvertAll(node => node.Self.Id);
+            Kill(host, resetsConnections);
+            if (restarts)
+            {
+                foreach (var nodeId in nodeIds)
+                {
+                    world.AddNode(host.Address, nodeId);
+                }
+
+                world.Events.ScheduleAfter(_random.NextInRange(TimeSpan.Zero, TimeSpan.FromSeconds(2)), () =>
+                    Join(host)
+                );
+            }
+        }
+    }
+
+    /// <summary>
+    /// How many hosts may be away at once. Where messages are lost or late a node may be taken for dead that is not,
+    /// and counts as one of them.
+    /// </summary>
+    private int GetMaxConcurrentFailures(List<SimulatedChordHost> hosts)
+    {
+        var falseSuspicions = profile.Network.LossChance > 0 || profile.Network.LatencySpikeChance > 0 ? 1 : 0;
+        return Math.Min(profile.Options.ReplicationFactor - 1 - falseSuspicions, hosts.Count - 1 - falseSuspicions);
+    }
+
+    private void PauseAdjacentHosts(List<SimulatedChordHost> hosts)
+    {
+        var maxFailures = GetMaxConcurrentFailures(hosts);
+        if (maxFailures < 1)
+        {
+            JoinNewHost(hosts);
+            return;
+        }
+
+        RequiresConvergence = true;
+        foreach (var host in PickAdjacentHosts(hosts, 1 + _random.Next(maxFailures)))
+        {
+            var isLong = _random.NextBool(0.4);
+            RecordFault(isLong ? "long pause" : "pause");
+            world.Pause(host);
+            _pausedHosts.Add(host);
+            world.Events.ScheduleAfter(
+                isLong
+                    ? _random.NextInRange(TimeSpan.FromSeconds(8), TimeSpan.FromSeconds(90))
+                    : _random.NextInRange(TimeSpan.FromMilliseconds(200), TimeSpan.FromSeconds(6)),
+                () => Resume(host)
+            );
+        }
+    }
+
+    private void Resume(SimulatedChordHost host)
+    {
+        if (host.IsRunning && host.IsPaused)
+        {
+            world.Resume(host);
+        }
+    }
+
+    private void PartitionNetwork(List<SimulatedChordHost> hosts)
+    {
+        if (hosts.Count < 2)
+        {
+            JoinNewHost(hosts);
+            return;
+        }
+
+        RecordFault("partition");
+        _isPartitioned = true;
+        RequiresConvergence = true;
+        FirstPartitionAt = Instant.Min(FirstPartitionAt, world.Now);
+        foreach (var host in world.Hosts)
+        {
+            host.PartitionSide = _random.Next(2);
+        }
+
+        world.Trace.WriteLine($"the network breaks in two");
+        world.Events.ScheduleAfter(_random.NextInRange(TimeSpan.FromMilliseconds(500), TimeSpan.FromSeconds(30)), () =>
+        {
+            world.HealPartition();
+            _isPartitioned = false;
+        });
+    }
+
+    private SimulatedChordHost AddHost()
+    {
+        var address = ChordSimulationWorld.GetHostAddress(world.Hosts.Count);
+        SimulatedChordHost? host = null;
+        for (var i = 0; i < profile.VirtualNodesPerHost; i++)
+        {
+            host = world.AddNode(address, FindUnusedNodeId(address, i)).Host;
+        }
+
+        return host!;
+    }
+
+    private RingId FindUnusedNodeId(string address, int number)
+    {
+        var usedIds = world.GetNodes().ConvertAll(node => node.Self.Id);
+        while (true)
+        {
+            var nodeId = profile.Options.IdSpace.HashNodeAddress(address, number);
+            if (!usedIds.Contains(nodeId))
+            {
+                return nodeId;
+            }
+
+            number += 100;
+        }
+    }
+
+    /// <summary>
+    /// Whoever still waits for a node that died before it could lead anybody onto the ring is given another one, as an
+    /// operator would.
+    /// </summary>
+    public void RetryPendingJoins()
+    {
+        foreach (var host in world.Hosts)
+        {
+            foreach (var node in host.Nodes)
+            {
+                if (node.IsAlive && node.Machine.State == NodeState.Joining)
+                {
+                    Join(host);
+                    break;
+                }
+            }
+        }
+    }
+
+    private void Join(SimulatedChordHost host) => Join(host, GetMemberHosts());
+
+    private void Join(SimulatedChordHost host, List<SimulatedChordHost> seedHosts)
+    {
+        seedHosts.Remove(host);
+        if (!host.IsRunning || seedHosts.Count == 0)
+        {
+            return;
+        }
+
+        foreach (var node in host.Nodes)
+        {
+            if (node.Machine.State is NodeState.NotJoined or NodeState.Joining)
+            {
+                node.Join(NodeRef.FromAddress(seedHosts[_random.Next(seedHosts.Count)].Address));
+            }
+        }
+    }
+
+    private void Kill(SimulatedChordHost host, bool resetsConnections)
+    {
+        if (host.IsRunning)
+        {
+            world.Kill(host, resetsConnections);
+        }
+    }
+
+    /// <summary>Hosts whose first nodes follow each other on the ring.</summary>
+    private List<SimulatedChordHost> PickAdjacentHosts(List<SimulatedChordHost> hosts, int count)
+    {
+        hosts.Sort(static (left, right) => left.Nodes[0].Self.Id.CompareTo(right.Nodes[0].Self.Id));
+        var first = hosts.Count == 0 ? 0 : _random.Next(hosts.Count);
+        var chosen = new List<SimulatedChordHost>();
+        for (var i = 0; i < count; i++)
+        {
+            chosen.Add(hosts[(first + i) % hosts.Count]);
+        }
+
+        return chosen;
+    }
+
+    /// <summary>Processes all of whose nodes are on the ring, and run.</summary>
+    private List<SimulatedChordHost> GetMemberHosts()
+    {
+        var members = new List<SimulatedChordHost>();
+        foreach (var host in world.Hosts)
+        {
+            var isMember = host.IsRunning && !host.IsPaused && host.Nodes.Count > 0;
+            foreach (var node in host.Nodes)
+            {
+                isMember &= node.Machine.State == NodeState.Member;
+            }
+
+            if (isMember)
+            {
+                members.Add(host);
+            }
+        }
+
+        return members;
+    }
+
+    private void RecordFault(string kind, long count = 1) => _counts[kind] = _counts.GetValueOrDefault(kind) + count;
+}

@@ -1,0 +1,110 @@
+using Ordo.Chord.Core;
+using Ordo.Chord.Core.Keys;
+using Ordo.Chord.Core.Maintenance;
+using Ordo.Simulation;
+
+namespace Ordo.Chord.Simulator;
+
+/// <summary>A short scenario in which all hosts, or all but one, leave at the same instant.</summary>
+/// <remarks>
+/// <para>
+/// A churn run contains at most one such departure, after minutes of other faults. This scenario starts from a finished
+/// ring and has no clients, so it tries many more departures in the same time, and on worse networks.
+/// </para>
+/// <para>
+/// No key may be lost silently. Each must end up on the host that stays, on the last node if no host stays, or on a
+/// node that reports a failed handover. Such a report is allowed only if messages are lost or late.
+/// </para>
+/// </remarks>
+internal static class MassDepartureScenario
+{
+    private static readonly TimeSpan ConvergenceTimeout = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
+
+    /// <summary>The probabilities with which a message is lost, and with which it is late.</summary>
+    private static readonly double[] FaultRates = [0, 0.01, 0.01, 0.05];
+
+    /// <summary>Runs a seed.</summary>
+    /// <returns>Whether every handover succeeded.</returns>
+    /// <exception cref="InvariantViolationException">An invariant was violated.</exception>
+    public static bool Run(ulong seed, TextWriter? trace = null)
+    {
+        var profile = ChurnProfile.CreateRandom(seed, ChurnMode.Reliable);
+        var world = new ChordSimulationWorld(seed, profile.Options with { IdSpace = IdSpace.Sha1 }, trace: trace);
+        var keys = StableRingBuilder
+            .Build(world, profile.HostCount, profile.VirtualNodesPerHost)
+            .Select(StoreOneKey)
+            .ToList();
+
+        var faultRate = FaultRates[world.Random.Next(FaultRates.Length)];
+        world.Network.Profile = new NetworkProfile { LossChance = faultRate, LatencySpikeChance = faultRate };
+        if (world.Random.NextBool(0.5))
+        {
+            JoinHost(world, profile.VirtualNodesPerHost);
+        }
+
+        var survivor = world.Random.NextBool(0.8) ? world.Hosts[^1] : null;
+        var leavingNodes = world.GetNodes().FindAll(node => node.Host != survivor);
+        leavingNodes.ForEach(node => node.Leave());
+        if (!world.RunUntil(() => StopHostsThatHaveLeft(world, survivor), ConvergenceTimeout, PollInterval))
+        {
+            throw new InvariantViolationException(
+                "Settles",
+                $"some nodes are still leaving after {ConvergenceTimeout.TotalSeconds} s"
+            );
+        }
+
+        var failed = leavingNodes.FindAll(node => node.Machine.LeaveError is not null);
+        if (failed.Count > 0 && faultRate == 0)
+        {
+            var error = failed[0].Machine.LeaveError;
+            throw new InvariantViolationException(
+                "HandoverSucceeds",
+                $"{failed[0].Self} could not hand over its keys: {error}"
+            );
+        }
+
+        var finalOwners = survivor?.Nodes ?? leavingNodes.FindAll(node => node.Machine.Range.Confirmed.IsWholeRing);
+        var lost = keys.Count(key => finalOwners.Concat(failed).All(node => node.Machine.Store.Find(key) is null));
+        if (lost > 0)
+        {
+            throw new InvariantViolationException("NoSilentLoss", $"{lost} keys were lost, and no node reported it");
+        }
+
+        return failed.Count == 0;
+    }
+
+    /// <summary>Stores a key at the node's own ID, so that the loss of any node's store is noticed.</summary>
+    private static EntryName StoreOneKey(SimulatedChordNode node)
+    {
+        var name = new EntryName(node.Self.Id, "key");
+        node.Execute(
+            (machine, now) => machine.ImportEntries(now, [StoreEntry.CreateNextVersion(null, name, "value", 1, 0)])
+        );
+        return name;
+    }
+
+    /// <summary>Adds a host and returns as soon as its nodes are in the ring, when few other nodes know them.</summary>
+    private static void JoinHost(ChordSimulationWorld world, int virtualNodes)
+    {
+        var address = ChordSimulationWorld.GetHostAddress(world.Hosts.Count);
+        var nodes = Enumerable.Range(0, virtualNodes).Select(_ => world.AddNode(address)).ToList();
+        nodes.ForEach(node => node.Join(NodeRef.FromAddress(world.Hosts[0].Address)));
+        world.RunUntil(() => nodes.TrueForAll(node => node.IsOnRing), ConvergenceTimeout, TimeSpan.FromMilliseconds(1));
+    }
+
+    /// <summary>Ends the processes whose nodes have all left.</summary>
+    /// <returns>Whether only the survivor is still running.</returns>
+    private static bool StopHostsThatHaveLeft(ChordSimulationWorld world, SimulatedChordHost? survivor)
+    {
+        foreach (var host in world.Hosts)
+        {
+            if (host.IsRunning && host.Nodes.All(node => node.Machine.State == NodeState.Left))
+            {
+                world.Kill(host, resetsConnections: true);
+            }
+        }
+
+        return world.Hosts.All(host => host == survivor || !host.IsRunning);
+    }
+}

@@ -1,0 +1,167 @@
+using Ordo.Chord.Simulator.Charts;
+
+namespace Ordo.Chord.Simulator.Experiments;
+
+/// <summary>How evenly keys spread over nodes (SIGCOMM 2001, §6.2, figure 8).</summary>
+internal sealed class KeysPerNodeExperiment : IExperiment
+{
+    private const int LoadLevelCount = 10;
+    private const int KeysPerNodeIncrement = 10;
+    private const int RepetitionCount = 20;
+
+    /// <summary>The step whose distribution is shown: 5·10⁵ keys on 10⁴ nodes.</summary>
+    private const int HistogramLoadLevel = 5;
+
+    /// <inheritdoc/>
+    public string Name => "keys per node";
+
+    /// <inheritdoc/>
+    public ReportSection Run(ExperimentScale scale)
+    {
+        var loads = Measure(scale);
+        var histogram = loads[HistogramLoadLevel - 1].KeysPerNode;
+        return new ReportSection(
+            "Keys per node",
+            $"{NumberText.FormatGrouped(scale.NodeCount)} nodes with one place each, their addresses hashed with SHA-1 as the product does it, and ten to a hundred times as many keys; {RepetitionCount} rings with other addresses and keys. "
+                + "No message is needed for that: it is a property of the placing alone.",
+            "The same (figure 8a, 10⁴ nodes, 20 repeats): large variations that grow in step with the number of keys, some nodes without any. Figure 8b, with 5·10⁵ keys: at most 457 keys on a node, 9.1 times the mean, and a 99th percentile of 4.6 times the mean.",
+            [
+                new ReportTable(
+                    [
+                        "keys",
+                        "mean",
+                        "1st percentile",
+                        "99th percentile",
+                        "99th ÷ mean",
+                        "most on a node",
+                        "most ÷ mean",
+                    ],
+                    [.. loads.Select(ToRow)]
+                ),
+                new ReportTable(
+                    [
+                        $"{NumberText.FormatGrouped(loads[HistogramLoadLevel - 1].KeyCount)} keys",
+                        "ours",
+                        "paper (figure 8b)",
+                    ],
+                    [
+                        [
+                            "99th percentile ÷ mean",
+                            FormatMultipleOfMean(histogram.Percentile(0.99), histogram.Mean),
+                            "4.6×",
+                        ],
+                        ["most on a node ÷ mean", FormatMultipleOfMean(histogram.Max, histogram.Mean), "9.1×"],
+                    ]
+                ),
+            ],
+            [
+                new ChartFile("keys-per-node.svg", CreateGrowthChart(loads)),
+                new ChartFile("keys-per-node-distribution.svg", CreateHistogramChart(loads[HistogramLoadLevel - 1])),
+            ],
+            []
+        );
+    }
+
+    /// <summary>How often a figure is the mean.</summary>
+    internal static string FormatMultipleOfMean(double value, double mean) =>
+        NumberText.FormatFixed(value / mean, 1) + "×";
+
+    private static KeyLoad[] Measure(ExperimentScale scale)
+    {
+        var loads = new KeyLoad[LoadLevelCount];
+        for (var level = 0; level < LoadLevelCount; level++)
+        {
+            loads[level] = new KeyLoad((level + 1) * KeysPerNodeIncrement * scale.NodeCount, new Distribution());
+        }
+
+        for (var repeat = 0; repeat < RepetitionCount; repeat++)
+        {
+            scale.Progress.WriteLine($"  ring {repeat + 1} of {RepetitionCount}");
+            var placement = new KeyPlacement(scale.NodeCount, 1, (scale.Seed * RepetitionCount) + (ulong)repeat);
+            foreach (var load in loads)
+            {
+                placement.AddKeysUpTo(load.KeyCount);
+                placement.AddKeyCountsTo(load.KeysPerNode);
+            }
+        }
+
+        return loads;
+    }
+
+    private static IReadOnlyList<string> ToRow(KeyLoad load) =>
+        [
+            NumberText.FormatGrouped(load.KeyCount),
+            NumberText.FormatFixed(load.KeysPerNode.Mean, 0),
+            NumberText.FormatGrouped(load.KeysPerNode.Percentile(0.01)),
+            NumberText.FormatGrouped(load.KeysPerNode.Percentile(0.99)),
+            FormatMultipleOfMean(load.KeysPerNode.Percentile(0.99), load.KeysPerNode.Mean),
+            NumberText.FormatGrouped(load.KeysPerNode.Max),
+            FormatMultipleOfMean(load.KeysPerNode.Max, load.KeysPerNode.Mean),
+        ];
+
+    private static Chart CreateGrowthChart(KeyLoad[] loads) =>
+        new(
+            "Keys per node",
+            "Mean, 1st and 99th percentile of the number of keys on a node over the number of keys in the ring. The spread grows in step with the mean; some nodes have no key at all.",
+            ChartAxis.FromZero("keys in the ring, thousands", loads[^1].KeyCount / 1000.0),
+            ChartAxis.FromZero("keys on a node", loads[^1].KeysPerNode.Percentile(0.99)),
+            [
+                new ChartLine(
+                    "mean (1st–99th percentile)",
+                    ChartLineKind.Measured,
+                    [
+                        .. loads.Select(static load => new ChartPoint(
+                            load.KeyCount / 1000.0,
+                            load.KeysPerNode.Mean,
+                            load.KeysPerNode.Percentile(0.01),
+                            load.KeysPerNode.Percentile(0.99)
+                        )),
+                    ]
+                ),
+                new ChartLine(
+                    "paper (8b): 99th percentile = 4.6 × mean",
+                    ChartLineKind.Reference,
+                    [
+                        .. loads.Select(static load => new ChartPoint(
+                            load.KeyCount / 1000.0,
+                            4.6 * load.KeysPerNode.Mean
+                        )),
+                    ]
+                ),
+            ]
+        );
+
+    private static Chart CreateHistogramChart(KeyLoad load)
+    {
+        var binWidth = Math.Max(1, load.KeysPerNode.Percentile(0.999) / 60);
+        var bins = load
+            .KeysPerNode.Counts.GroupBy(pair => pair.Key / binWidth)
+            .Where(bin => bin.Key * binWidth <= load.KeysPerNode.Percentile(0.999))
+            .Select(bin => new ChartPoint(
+                (bin.Key * binWidth) + ((binWidth - 1) / 2.0),
+                bin.Sum(static pair => pair.Value) / (double)load.KeysPerNode.Count / binWidth
+            ))
+            .ToArray();
+        return new Chart(
+            $"{NumberText.FormatGrouped(load.KeyCount)} keys: how many nodes have how many",
+            "Which part of the nodes has how many keys. It falls like an exponential distribution, as the distances between places by chance do.",
+            ChartAxis.FromZero("keys on a node", bins[^1].X),
+            ChartAxis.FromZero("part of the nodes, for each number", bins.Max(static bin => bin.Y), " %", 100),
+            [
+                new ChartLine("measured", ChartLineKind.Measured, bins),
+                new ChartLine(
+                    "exponential distribution of the same mean",
+                    ChartLineKind.Reference,
+                    [
+                        .. bins.Select(bin => new ChartPoint(
+                            bin.X,
+                            Math.Exp(-bin.X / load.KeysPerNode.Mean) / load.KeysPerNode.Mean
+                        )),
+                    ]
+                ),
+            ]
+        );
+    }
+
+    private sealed record KeyLoad(int KeyCount, Distribution KeysPerNode);
+}

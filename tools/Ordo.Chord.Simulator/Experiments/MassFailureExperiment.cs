@@ -1,0 +1,343 @@
+using Ordo.Chord.Core;
+using Ordo.Chord.Simulator.Charts;
+using Ordo.Primitives;
+
+namespace Ordo.Chord.Simulator.Experiments;
+
+/// <summary>
+/// What lookups find after a part of the nodes has died at once, before anybody has noticed and after the ring has come
+/// to rest (SIGCOMM 2001, §5.3 and §6.4, figure 11).
+/// </summary>
+internal sealed class MassFailureExperiment : IExperiment
+{
+    private const int PaperLookupCount = 20_000;
+    private const int MinLookupCount = 2000;
+
+    /// <summary>
+    /// With so many copies a key is lost only when as many neighbours die; what a ring has unless it is told otherwise.
+    /// </summary>
+    private const int ReplicationFactor = 3;
+
+    /// <summary>
+    /// Long enough that no node looks at its neighbours while the first lookups are under way, however many time-outs
+    /// they meet.
+    /// </summary>
+    private static readonly TimeSpan StabilizeInterval = TimeSpan.FromMinutes(2);
+
+    /// <summary>When the nodes die: what a node does at its start is over by then.</summary>
+    private static readonly TimeSpan FailureDelay = TimeSpan.FromSeconds(1);
+
+    /// <summary>Before the first node of all looks at its neighbours.</summary>
+    private static readonly TimeSpan LookupWindow = (StabilizeInterval / 2) - (FailureDelay * 2);
+
+    private static readonly TimeSpan StabilizationTimeout = TimeSpan.FromHours(2);
+
+    private static readonly double[] FailureFractions = [0, 0.1, 0.2, 0.3, 0.4, 0.5];
+
+    /// <inheritdoc/>
+    public string Name => "mass failure";
+
+    /// <inheritdoc/>
+    public ReportSection Run(ExperimentScale scale)
+    {
+        var lookups = Math.Max(MinLookupCount, scale.ScaleCount(PaperLookupCount));
+        var measurements = new List<Measurement>();
+        foreach (var fraction in FailureFractions)
+        {
+            scale.Progress.WriteLine($"  {NumberText.FormatPercent(fraction, 0)} of {scale.NodeCount} nodes die");
+            measurements.Add(new FailureTrial(scale.Seed, scale.NodeCount).KillAndMeasure(fraction, lookups));
+        }
+
+        return new ReportSection(
+            "A part of the nodes dies at once",
+            $"A ring of {NumberText.FormatGrouped(scale.NodeCount)} nodes at rest, each with {PaperSetup.GetSuccessorListLength(scale.NodeCount)} successors (2·log₂N). A part p of them, chosen at random, ends without a word. Then {NumberText.FormatGrouped(lookups)} "
+                + "lookups of random places begin, from living nodes chosen at random. **Before**: all at the same instant, and all end before the first node looks at its neighbours (here every 1 to 3 minutes), so that the dead stand in every table; a lookup "
+                + "is right when it ends with the first living node behind the place, and it fails with any other node or with none. **After**: when every living node knows the living ones before and behind it. "
+                + $"**Lost**: the part of the places whose owner has died, so that a key there is gone when it has one copy; with {ReplicationFactor} copies it is gone when its owner and the {ReplicationFactor - 1} nodes behind are dead.",
+            "Figure 11 (10⁴ nodes, after stabilising, a lookup being right when it finds the node that had the key before): the failure rate is almost exactly p, which is the part of the keys that died with their nodes, and nothing "
+                + "on top of that. Theorems 7 and 8: with lists of O(log N) successors and every node dead with probability ½, lookups find the nearest living successor with high probability, in O(log N). The table compares with these.",
+            [ToTable(measurements)],
+            [
+                new ChartFile("mass-failure.svg", CreatePathChart(measurements)),
+                new ChartFile("mass-failure-keys.svg", CreateKeyLossChart(measurements)),
+            ],
+            [
+                .. measurements
+                    .Where(static measurement => measurement.FailureFraction == FailureFractions[^1])
+                    .Select(measurement => new AcceptanceCriterion(
+                        $"Failed lookups at N = {NumberText.FormatGrouped(scale.NodeCount)} after half of the nodes died at once, before and after stabilising",
+                        "0",
+                        $"{measurement.BeforeStabilization.FailedCount} of {NumberText.FormatGrouped(measurement.BeforeStabilization.Count)}, {measurement.AfterStabilization.FailedCount} of {NumberText.FormatGrouped(measurement.AfterStabilization.Count)}",
+                        measurement.BeforeStabilization.FailedCount == 0
+                            && measurement.AfterStabilization.FailedCount == 0
+                    )),
+            ]
+        );
+    }
+
+    private static ReportTable ToTable(List<Measurement> measurements) =>
+        new(
+            [
+                "p",
+                "before: failed",
+                "paths: mean (1st, 99th)",
+                "time-outs: mean (1st, 99th)",
+                "ring whole after",
+                "after: failed",
+                "paths: mean (1st, 99th)",
+                "lost, 1 copy",
+                "paper",
+                $"lost, {ReplicationFactor} copies",
+                "bar: none fails",
+            ],
+            [
+                .. measurements.Select(static measurement =>
+                    (IReadOnlyList<string>)
+                        [
+                            NumberText.FormatCompact(measurement.FailureFraction),
+                            NumberText.FormatGrouped(measurement.BeforeStabilization.FailedCount),
+                            FormatDistribution(measurement.BeforeStabilization.PathLengths),
+                            FormatDistribution(measurement.BeforeStabilization.Timeouts),
+                            measurement.FailureFraction == 0
+                                ? "–"
+                                : $"{NumberText.FormatFixed(measurement.StabilizationTime.TotalMinutes, 0)} min",
+                            NumberText.FormatGrouped(measurement.AfterStabilization.FailedCount),
+                            FormatDistribution(measurement.AfterStabilization.PathLengths),
+                            NumberText.FormatPercent(measurement.KeyLossWithoutReplication),
+                            "≈ " + NumberText.FormatPercent(measurement.FailureFraction, 0),
+                            NumberText.FormatPercent(measurement.KeyLossWithReplication),
+                            measurement.BeforeStabilization.FailedCount + measurement.AfterStabilization.FailedCount
+                            == 0
+                                ? "holds"
+                                : "**missed**",
+                        ]
+                ),
+            ]
+        );
+
+    private static string FormatDistribution(Distribution distribution) =>
+        $"{NumberText.FormatFixed(distribution.Mean)} ({distribution.Percentile(0.01)}, {distribution.Percentile(0.99)})";
+
+    private static Chart CreatePathChart(List<Measurement> measurements) =>
+        new(
+            "Lookups before anybody has noticed the dead",
+            "Path length and time-outs of a lookup, mean with 1st and 99th percentile, over the part of the nodes that has died. Paths grow a little, time-outs faster; no lookup fails.",
+            ChartAxis.FromZero("part of the nodes that died, p", FailureFractions[^1]),
+            ChartAxis.FromZero(
+                "nodes, of each lookup",
+                measurements.Max(static measurement =>
+                    Math.Max(
+                        measurement.BeforeStabilization.Timeouts.Percentile(0.99),
+                        measurement.BeforeStabilization.PathLengths.Percentile(0.99)
+                    )
+                )
+            ),
+            [
+                new ChartLine(
+                    "path length (1st–99th percentile)",
+                    ChartLineKind.Measured,
+                    [
+                        .. measurements.Select(static measurement =>
+                            ToPoint(measurement, measurement.BeforeStabilization.PathLengths)
+                        ),
+                    ]
+                ),
+                new ChartLine(
+                    "time-outs (1st–99th percentile)",
+                    ChartLineKind.Measured,
+                    [
+                        .. measurements.Select(static measurement =>
+                            ToPoint(measurement, measurement.BeforeStabilization.Timeouts)
+                        ),
+                    ]
+                ),
+            ]
+        );
+
+    private static Chart CreateKeyLossChart(List<Measurement> measurements) =>
+        new(
+            "What a mass failure costs",
+            "Failed lookups and lost keys over the part of the nodes that has died: lookups do not fail; keys with one copy are lost in proportion, as in the paper; with three copies only by the third power.",
+            ChartAxis.FromZero("part of the nodes that died, p", FailureFractions[^1]),
+            ChartAxis.FromZero("part of lookups, or of keys", FailureFractions[^1], " %", 100),
+            [
+                new ChartLine(
+                    "failed lookups, before and after stabilising",
+                    ChartLineKind.Measured,
+                    [
+                        .. measurements.Select(static measurement => new ChartPoint(
+                            measurement.FailureFraction,
+                            Math.Max(
+                                measurement.BeforeStabilization.FailedFraction,
+                                measurement.AfterStabilization.FailedFraction
+                            )
+                        )),
+                    ]
+                ),
+                new ChartLine(
+                    "keys lost with one copy",
+                    ChartLineKind.Measured,
+                    [
+                        .. measurements.Select(static measurement => new ChartPoint(
+                            measurement.FailureFraction,
+                            measurement.KeyLossWithoutReplication
+                        )),
+                    ]
+                ),
+                new ChartLine(
+                    $"keys lost with {ReplicationFactor} copies",
+                    ChartLineKind.Measured,
+                    [
+                        .. measurements.Select(static measurement => new ChartPoint(
+                            measurement.FailureFraction,
+                            measurement.KeyLossWithReplication
+                        )),
+                    ]
+                ),
+                new ChartLine(
+                    "paper (figure 11): p",
+                    ChartLineKind.Reference,
+                    [
+                        .. measurements.Select(static measurement => new ChartPoint(
+                            measurement.FailureFraction,
+                            measurement.FailureFraction
+                        )),
+                    ]
+                ),
+            ]
+        );
+
+    private static ChartPoint ToPoint(Measurement measurement, Distribution distribution) =>
+        new(
+            measurement.FailureFraction,
+            distribution.Mean,
+            distribution.Percentile(0.01),
+            distribution.Percentile(0.99)
+        );
+
+    private sealed record Measurement(
+        double FailureFraction,
+        LookupStatistics BeforeStabilization,
+        LookupStatistics AfterStabilization,
+        TimeSpan StabilizationTime,
+        double KeyLossWithoutReplication,
+        double KeyLossWithReplication
+    );
+
+    /// <summary>One ring and its misfortune.</summary>
+    private sealed class FailureTrial
+    {
+        private readonly ChordSimulationWorld _world;
+        private readonly SimulatedChordNode[] _nodes;
+        private readonly SeededRandom _random;
+        private SimulatedChordNode[] _survivors;
+        private NodeRef[] _survivorRefs;
+
+        public FailureTrial(ulong seed, int nodes)
+        {
+            _world = PaperSetup.CreateWorld(
+                seed,
+                PaperSetup.CreateOptions(PaperSetup.GetSuccessorListLength(nodes)) with
+                {
+                    StabilizeInterval = StabilizeInterval,
+                    FixFingersInterval = StabilizeInterval,
+                    LeaseDuration = StabilizeInterval * 2,
+                }
+            );
+            _nodes = StableRingBuilder.Build(_world, nodes);
+            _random = new SeededRandom(_world.Random.NextUInt64());
+            _survivors = _nodes;
+            _survivorRefs = [];
+        }
+
+        public Measurement KillAndMeasure(double fraction, int lookups)
+        {
+            _world.RunFor(FailureDelay);
+            var failedAt = _world.Now;
+            KillRandomNodes((int)Math.Round(fraction * _nodes.Length));
+            var keyIds = new RingId[lookups];
+            for (var i = 0; i < lookups; i++)
+            {
+                keyIds[i] = PaperSetup.PickRandomId(_random);
+            }
+
+            var before = RunLookups(keyIds);
+            _world.RunUntil(IsStabilized, StabilizationTimeout, PaperSetup.MaintenanceInterval);
+            var stabilizationTime = _world.Now - failedAt;
+            return new Measurement(
+                fraction,
+                before,
+                RunLookups(keyIds),
+                stabilizationTime,
+                ComputeLostFraction(keyIds, 1),
+                ComputeLostFraction(keyIds, ReplicationFactor)
+            );
+        }
+
+        private void KillRandomNodes(int count)
+        {
+            var shuffled = Enumerable.Range(0, _nodes.Length).ToArray();
+            for (var i = 0; i < count; i++)
+            {
+                var other = i + _random.Next(shuffled.Length - i);
+                (shuffled[i], shuffled[other]) = (shuffled[other], shuffled[i]);
+                _world.Kill(_nodes[shuffled[i]].Host, resetsConnections: false);
+            }
+
+            _survivors = Array.FindAll(_nodes, static node => node.IsAlive);
+            _survivorRefs = Array.ConvertAll(_survivors, static node => node.Self);
+        }
+
+        private LookupStatistics RunLookups(RingId[] keyIds)
+        {
+            var statistics = new LookupStatistics();
+            foreach (var keyId in keyIds)
+            {
+                var owner = StableRingBuilder.FindOwner(_survivorRefs, keyId);
+                _survivors[_random.Next(_survivors.Length)]
+                    .FindSuccessor(keyId, result => statistics.Add(result, result.Owner == owner));
+            }
+
+            _world.RunFor(LookupWindow);
+            return statistics.Count == keyIds.Length
+                ? statistics
+                : throw new Ordo.Simulation.InvariantViolationException(
+                    "MassFailure",
+                    $"{keyIds.Length - statistics.Count} lookups did not end within {LookupWindow}"
+                );
+        }
+
+        private bool IsStabilized()
+        {
+            for (var i = 0; i < _survivors.Length; i++)
+            {
+                var table = _survivors[i].Machine.Table;
+                if (
+                    table.Successor != _survivorRefs[(i + 1) % _survivorRefs.Length]
+                    || table.Predecessor != _survivorRefs[(i + _survivorRefs.Length - 1) % _survivorRefs.Length]
+                )
+                {
+                    return false;
+                }
+            }
+
+            return true;
+        }
+
+        private double ComputeLostFraction(RingId[] keyIds, int replicationFactor)
+        {
+            var ids = Array.ConvertAll(_nodes, static node => node.Self.Id);
+            var lost = 0;
+            foreach (var keyId in keyIds)
+            {
+                var index = Array.BinarySearch(ids, keyId);
+                var owner = index < 0 ? ~index : index;
+                lost += Enumerable.Range(owner, replicationFactor).All(index => !_nodes[index % _nodes.Length].IsAlive)
+                    ? 1
+                    : 0;
+            }
+
+            return (double)lost / keyIds.Length;
+        }
+    }
+}

@@ -1,0 +1,230 @@
+using System.Numerics;
+using Ordo.Chord.Simulator.Charts;
+using Ordo.Primitives;
+
+namespace Ordo.Chord.Simulator.Experiments;
+
+/// <summary>
+/// How many nodes a lookup asks, for rings of 2³ nodes to those of the scale and beyond (SIGCOMM 2001, §6.3, figure
+/// 10).
+/// </summary>
+internal sealed class PathLengthExperiment : IExperiment
+{
+    private const int MinSizeExponent = 3;
+
+    /// <summary>The mean path may be so much longer than ½·log₂N.</summary>
+    private const double MeanPathTolerance = 0.5;
+
+    private const int PaperLookupCount = 20_000;
+
+    /// <inheritdoc/>
+    public string Name => "path length";
+
+    /// <inheritdoc/>
+    public ReportSection Run(ExperimentScale scale)
+    {
+        var measurements = new List<Measurement>();
+        foreach (var nodes in GetRingSizes(scale.NodeCount))
+        {
+            scale.Progress.WriteLine($"  {nodes} nodes");
+            var lookups = Math.Max(2000, scale.ScaleCount(PaperLookupCount));
+            measurements.Add(
+                new Measurement(
+                    nodes,
+                    Measure(scale.Seed, nodes, lookups, PaperSetup.GetSuccessorListLength(nodes)),
+                    Measure(scale.Seed, nodes, lookups, 1)
+                )
+            );
+        }
+
+        var large = measurements.Find(measurement => measurement.NodeCount == scale.NodeCount)!;
+        return new ReportSection(
+            "Path length",
+            $"Rings at rest of 2³ nodes and more. In each {NumberText.FormatGrouped(large.WithSuccessorList.Count)} keys at random places are looked up from nodes chosen at random, once with lists of 2·log₂N successors as "
+                + "all other experiments have them, and once with fingers and one successor only. The **path** is the number of nodes that answered a question of the lookup, the owner itself, which is "
+                + "always asked as well, among them and the asking node not. A long list shortens the last part of the way.",
+            "The paper defines the path length as the number of nodes traversed, and finds that it is about ½·log₂N in the mean (figure 10a, 2³ to 2¹⁴ nodes); lists of successors are not part of it.",
+            [ToTable(measurements)],
+            [
+                new ChartFile("path-length.svg", CreateGrowthChart(measurements)),
+                new ChartFile("path-length-distribution.svg", CreateHistogramChart(large)),
+            ],
+            [ToCriterion(large)]
+        );
+    }
+
+    private static IEnumerable<int> GetRingSizes(int nodes)
+    {
+        var maxExponent = BitOperations.Log2((uint)nodes - 1) + 1;
+        return Enumerable
+            .Range(MinSizeExponent, maxExponent - MinSizeExponent + 1)
+            .Select(static exponent => 1 << exponent)
+            .Append(nodes)
+            .Distinct()
+            .Order();
+    }
+
+    private static LookupStatistics Measure(ulong seed, int nodes, int lookups, int successors)
+    {
+        var world = PaperSetup.CreateWorld(seed, PaperSetup.CreateOptions(successors));
+        var ring = StableRingBuilder.Build(world, nodes);
+        var refs = Array.ConvertAll(ring, static node => node.Self);
+        var random = new SeededRandom(world.Random.NextUInt64());
+        var statistics = new LookupStatistics();
+        for (var i = 0; i < lookups; i++)
+        {
+            var keyId = PaperSetup.PickRandomId(random);
+            var owner = StableRingBuilder.FindOwner(refs, keyId);
+            ring[random.Next(nodes)].FindSuccessor(keyId, result => statistics.Add(result, result.Owner == owner));
+        }
+
+        world.RunFor(PaperSetup.MaintenanceInterval / 3);
+        return statistics.Count == lookups && statistics.FailedCount == 0
+            ? statistics
+            : throw new Ordo.Simulation.InvariantViolationException(
+                "PathLength",
+                $"{statistics.FailedCount} of {lookups} lookups failed in a ring at rest of {nodes}"
+            );
+    }
+
+    private static ReportTable ToTable(List<Measurement> measurements) =>
+        new(
+            [
+                "N",
+                "ours: mean (1st, 99th)",
+                "successors",
+                "fingers only: mean (1st, 99th)",
+                "paper: ½·log₂N",
+                "bar: ½·log₂N + ½",
+                "",
+            ],
+            [
+                .. measurements.Select(static measurement =>
+                    (IReadOnlyList<string>)
+                        [
+                            NumberText.FormatGrouped(measurement.NodeCount),
+                            FormatDistribution(measurement.WithSuccessorList.PathLengths),
+                            NumberText.FormatGrouped(PaperSetup.GetSuccessorListLength(measurement.NodeCount)),
+                            FormatDistribution(measurement.WithSingleSuccessor.PathLengths),
+                            NumberText.FormatFixed(measurement.ExpectedPathLength),
+                            NumberText.FormatFixed(measurement.ExpectedPathLength + MeanPathTolerance),
+                            ToCriterion(measurement).Verdict,
+                        ]
+                ),
+            ]
+        );
+
+    private static string FormatDistribution(Distribution paths) =>
+        $"{NumberText.FormatFixed(paths.Mean)} ({paths.Percentile(0.01)}, {paths.Percentile(0.99)})";
+
+    private static AcceptanceCriterion ToCriterion(Measurement measurement) =>
+        new(
+            $"Mean path at N = {NumberText.FormatGrouped(measurement.NodeCount)} with the successor lists used",
+            $"≤ ½·log₂N + ½ = {NumberText.FormatFixed(measurement.ExpectedPathLength + MeanPathTolerance)}",
+            NumberText.FormatFixed(measurement.WithSuccessorList.PathLengths.Mean),
+            measurement.WithSuccessorList.PathLengths.Mean <= measurement.ExpectedPathLength + MeanPathTolerance
+        );
+
+    private static Chart CreateGrowthChart(List<Measurement> measurements)
+    {
+        var maxValue = measurements.Max(static measurement =>
+            Math.Max(
+                measurement.WithSuccessorList.PathLengths.Percentile(0.99),
+                measurement.WithSingleSuccessor.PathLengths.Percentile(0.99)
+            )
+        );
+        var ticks = measurements
+            .Where(static measurement => BitOperations.IsPow2(measurement.NodeCount))
+            .Select(static measurement => new AxisTick(
+                Math.Log2(measurement.NodeCount),
+                NumberText.FormatGrouped(measurement.NodeCount)
+            ))
+            .ToArray();
+        return new Chart(
+            "Path length and number of nodes",
+            "Mean path length of lookups with their 1st and 99th percentiles over the number of nodes. It grows with the logarithm of the number of nodes; with lists of successors it stays below half of that logarithm.",
+            new ChartAxis("nodes on the ring, N", MinSizeExponent - 0.4, ticks[^1].Value + 0.4, ticks),
+            ChartAxis.FromZero("nodes asked", maxValue),
+            [
+                new ChartLine(
+                    "2·log₂N successors (1st–99th percentile)",
+                    ChartLineKind.Measured,
+                    [.. measurements.Select(static measurement => ToPoint(measurement, measurement.WithSuccessorList))]
+                ),
+                new ChartLine(
+                    "fingers and one successor",
+                    ChartLineKind.Measured,
+                    [
+                        .. measurements.Select(static measurement =>
+                            ToPoint(measurement, measurement.WithSingleSuccessor)
+                        ),
+                    ]
+                ),
+                new ChartLine(
+                    "paper: ½·log₂N",
+                    ChartLineKind.Reference,
+                    [
+                        .. measurements.Select(static measurement => new ChartPoint(
+                            Math.Log2(measurement.NodeCount),
+                            measurement.ExpectedPathLength
+                        )),
+                    ]
+                ),
+            ]
+        );
+    }
+
+    private static Chart CreateHistogramChart(Measurement measurement) =>
+        new(
+            $"Path lengths in a ring of {NumberText.FormatGrouped(measurement.NodeCount)} nodes",
+            "Which part of the lookups has which path length: one hump around the mean, as in figure 10b of the paper.",
+            ChartAxis.FromZero(
+                "nodes asked",
+                Math.Max(measurement.WithSuccessorList.PathLengths.Max, measurement.WithSingleSuccessor.PathLengths.Max)
+            ),
+            ChartAxis.FromZero(
+                "part of the lookups",
+                Math.Max(
+                    GetMaxFrequency(measurement.WithSuccessorList.PathLengths),
+                    GetMaxFrequency(measurement.WithSingleSuccessor.PathLengths)
+                ),
+                " %",
+                100
+            ),
+            [
+                new ChartLine(
+                    "2·log₂N successors",
+                    ChartLineKind.Measured,
+                    ToHistogramPoints(measurement.WithSuccessorList.PathLengths)
+                ),
+                new ChartLine(
+                    "fingers and one successor",
+                    ChartLineKind.Measured,
+                    ToHistogramPoints(measurement.WithSingleSuccessor.PathLengths)
+                ),
+            ]
+        );
+
+    private static ChartPoint ToPoint(Measurement measurement, LookupStatistics statistics) =>
+        new(
+            Math.Log2(measurement.NodeCount),
+            statistics.PathLengths.Mean,
+            statistics.PathLengths.Percentile(0.01),
+            statistics.PathLengths.Percentile(0.99)
+        );
+
+    private static ChartPoint[] ToHistogramPoints(Distribution paths) =>
+        [.. paths.Counts.Select(pair => new ChartPoint(pair.Key, (double)pair.Value / paths.Count))];
+
+    private static double GetMaxFrequency(Distribution paths) => (double)paths.Counts.Values.Max() / paths.Count;
+
+    /// <summary>What was measured in rings of one size.</summary>
+    private sealed record Measurement(
+        int NodeCount,
+        LookupStatistics WithSuccessorList,
+        LookupStatistics WithSingleSuccessor
+    )
+    {
+        public double ExpectedPathLength => Math.Log2(NodeCount) / 2;
+    }
+}

@@ -1,0 +1,116 @@
+using Ordo.Chord.Simulator.Charts;
+
+namespace Ordo.Chord.Simulator.Experiments;
+
+/// <summary>
+/// How much more evenly keys spread when each process has several places on the ring (SIGCOMM 2001, §6.2, figure 9).
+/// </summary>
+internal sealed class VirtualNodesExperiment : IExperiment
+{
+    private const int MeanKeysPerHost = 100;
+
+    private static readonly int[] VirtualNodeCounts = [1, 2, 5, 10, 20];
+
+    /// <inheritdoc/>
+    public string Name => "virtual nodes";
+
+    /// <inheritdoc/>
+    public ReportSection Run(ExperimentScale scale)
+    {
+        var loads = new List<(int VirtualNodes, Distribution KeysPerHost)>();
+        foreach (var count in VirtualNodeCounts)
+        {
+            scale.Progress.WriteLine($"  {count} for each process");
+            var placement = new KeyPlacement(scale.NodeCount, count, scale.Seed);
+            var keysPerHost = new Distribution();
+            placement.AddKeysUpTo(MeanKeysPerHost * scale.NodeCount);
+            placement.AddKeyCountsTo(keysPerHost);
+            loads.Add((count, keysPerHost));
+        }
+
+        return new ReportSection(
+            "Virtual nodes",
+            $"{NumberText.FormatGrouped(scale.NodeCount)} processes, each with r places on the ring, and {NumberText.FormatGrouped(MeanKeysPerHost * scale.NodeCount)} keys: how many of them each process has.",
+            "Figure 9 (10⁴ nodes, 10⁶ keys): from r = 1 to r = 20 the 99th percentile falls from 4.8 to 1.6 times the mean, and the 1st rises from 0 to 0.5 times the mean.",
+            [
+                new ReportTable(
+                    ["r", "1st percentile ÷ mean", "paper", "99th percentile ÷ mean", "paper", "most ÷ mean"],
+                    [
+                        .. loads.Select(static load =>
+                            (IReadOnlyList<string>)
+                                [
+                                    NumberText.FormatGrouped(load.VirtualNodes),
+                                    KeysPerNodeExperiment.FormatMultipleOfMean(
+                                        load.KeysPerHost.Percentile(0.01),
+                                        load.KeysPerHost.Mean
+                                    ),
+                                    load.VirtualNodes switch
+                                    {
+                                        1 => "0",
+                                        20 => "0.5×",
+                                        _ => "",
+                                    },
+                                    KeysPerNodeExperiment.FormatMultipleOfMean(
+                                        load.KeysPerHost.Percentile(0.99),
+                                        load.KeysPerHost.Mean
+                                    ),
+                                    load.VirtualNodes switch
+                                    {
+                                        1 => "4.8×",
+                                        20 => "1.6×",
+                                        _ => "",
+                                    },
+                                    KeysPerNodeExperiment.FormatMultipleOfMean(
+                                        load.KeysPerHost.Max,
+                                        load.KeysPerHost.Mean
+                                    ),
+                                ]
+                        ),
+                    ]
+                ),
+            ],
+            [new ChartFile("virtual-nodes.svg", ToChart(loads))],
+            []
+        );
+    }
+
+    private static Chart ToChart(List<(int VirtualNodes, Distribution KeysPerHost)> loads) =>
+        new(
+            "Keys per process with virtual nodes",
+            "1st and 99th percentile of the number of keys of a process over the number of its virtual nodes: the more there are the closer both come to the mean.",
+            new ChartAxis(
+                "virtual nodes of each process, r",
+                0,
+                VirtualNodeCounts[^1] + 1,
+                [.. VirtualNodeCounts.Select(static count => new AxisTick(count, NumberText.FormatGrouped(count)))]
+            ),
+            ChartAxis.FromZero("keys of a process", loads.Max(static load => load.KeysPerHost.Percentile(0.99))),
+            [
+                new ChartLine(
+                    "99th percentile",
+                    ChartLineKind.Measured,
+                    [
+                        .. loads.Select(static load => new ChartPoint(
+                            load.VirtualNodes,
+                            load.KeysPerHost.Percentile(0.99)
+                        )),
+                    ]
+                ),
+                new ChartLine(
+                    "1st percentile",
+                    ChartLineKind.Measured,
+                    [
+                        .. loads.Select(static load => new ChartPoint(
+                            load.VirtualNodes,
+                            load.KeysPerHost.Percentile(0.01)
+                        )),
+                    ]
+                ),
+                new ChartLine(
+                    "mean",
+                    ChartLineKind.Reference,
+                    [.. loads.Select(static load => new ChartPoint(load.VirtualNodes, load.KeysPerHost.Mean))]
+                ),
+            ]
+        );
+}

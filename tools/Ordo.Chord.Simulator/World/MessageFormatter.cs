@@ -1,0 +1,36 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using Ordo.Chord.Core;
+using Ordo.Chord.Core.Messages;
+
+namespace Ordo.Chord.Simulator;
+
+/// <summary>
+/// A message in one line of a trace: all that it says, places by their first digits, nodes by their addresses.
+/// </summary>
+internal static class MessageFormatter
+{
+    private static readonly JsonSerializerOptions Options = new()
+    {
+        Converters =
+        {
+            new CompactStringConverter<RingId>(id => id.ToString().TrimEnd('0')),
+            new CompactStringConverter<NodeRef>(node => node.Address),
+            new JsonStringEnumConverter(),
+        },
+        DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingDefault,
+    };
+
+    /// <summary>The line.</summary>
+    public static string Format(RingMessage message) =>
+        $"{message.GetType().Name} {JsonSerializer.Serialize<object>(message, Options).Replace("\"", "", StringComparison.Ordinal)}";
+
+    private sealed class CompactStringConverter<T>(Func<T, string> format) : JsonConverter<T>
+    {
+        public override T Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
+            throw new NotSupportedException();
+
+        public override void Write(Utf8JsonWriter writer, T value, JsonSerializerOptions options) =>
+            writer.WriteStringValue(format(value));
+    }
+}

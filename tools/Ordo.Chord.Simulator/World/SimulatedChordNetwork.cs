@@ -1,0 +1,158 @@
+using Ordo.Chord.Core;
+using Ordo.Primitives;
+
+namespace Ordo.Chord.Simulator;
+
+/// <summary>
+/// The wires between hosts: latency, order on each link, loss, cuts. What is sent to a process that has ended comes
+/// back as a broken connection, or as nothing.
+/// </summary>
+internal sealed class SimulatedChordNetwork(ChordSimulationWorld world, NetworkProfile profile, SeededRandom random)
+{
+    /// <summary>More than any world has hosts, so that each pair of hosts has its own link number.</summary>
+    private const long LinksPerHost = 1_000_003;
+
+    private static readonly TimeSpan LoopbackLatency = TimeSpan.FromMicroseconds(20);
+
+    private readonly Dictionary<long, long> _lastArrivals = [];
+    private readonly Stack<InFlightMessage> _messagePool = new();
+
+    /// <summary>How messages travel; it may change while the world runs.</summary>
+    public NetworkProfile Profile { get; set; } = profile;
+
+    /// <summary>How many messages were sent.</summary>
+    public long SentCount { get; private set; }
+
+    /// <summary>How many of them were lost on the way, by chance or at a cut.</summary>
+    public long LostCount { get; private set; }
+
+    /// <summary>How many were slow.</summary>
+    public long DelayedCount { get; private set; }
+
+    /// <summary>How many came to a process that had ended.</summary>
+    public long UndeliverableCount { get; private set; }
+
+    /// <summary>Called with each message that is sent, for those who count or read them.</summary>
+    public Action<Envelope>? OnSent { get; set; }
+
+    /// <summary>Whether messages pass between two hosts.</summary>
+    public static bool CanCommunicate(SimulatedChordHost from, SimulatedChordHost to) =>
+        from == to || from.PartitionSide == to.PartitionSide;
+
+    /// <summary>Lets a message travel.</summary>
+    public void Send(SimulatedChordHost from, in Envelope envelope)
+    {
+        SentCount++;
+        OnSent?.Invoke(envelope);
+        if (!world.TryFindHost(envelope.To.Address, out var to))
+        {
+            UndeliverableCount++;
+            world.BreakConnection(from, envelope.To.Address);
+            return;
+        }
+
+        if (
+            from != to
+            && (!CanCommunicate(from, to) || (Profile.LossChance > 0 && random.NextBool(Profile.LossChance)))
+        )
+        {
+            LostCount++;
+            world.Trace.WriteLine(
+                $"lost {envelope.From.Address} → {envelope.To.Address}: {MessageFormatter.Format(envelope.Message)}"
+            );
+            return;
+        }
+
+        var message = _messagePool.TryPop(out var pooled) ? pooled : new InFlightMessage(this);
+        message.Initialize(from, to, envelope);
+        world.Events.ScheduleAt(ComputeArrivalTime(from, to), message.ArrivalCallback);
+    }
+
+    /// <summary>The time a message needs now.</summary>
+    public TimeSpan PickLatency()
+    {
+        if (Profile.LatencySpikeChance > 0 && random.NextBool(Profile.LatencySpikeChance))
+        {
+            DelayedCount++;
+            return random.NextInRange(Profile.MaxLatency, Profile.MaxSpikeLatency);
+        }
+
+        return random.NextInRange(Profile.MinLatency, Profile.MaxLatency);
+    }
+
+    private Instant ComputeArrivalTime(SimulatedChordHost from, SimulatedChordHost to)
+    {
+        if (from == to)
+        {
+            return world.Events.Now + LoopbackLatency;
+        }
+
+        var arrivesAt = world.Events.Now + PickLatency() + from.ExtraLatency + to.ExtraLatency;
+        if (Profile.PreservesOrder)
+        {
+            ref var last = ref System.Runtime.InteropServices.CollectionsMarshal.GetValueRefOrAddDefault(
+                _lastArrivals,
+                (from.Number * LinksPerHost) + to.Number,
+                out _
+            );
+            arrivesAt = new Instant(last = Math.Max(last, arrivesAt.Microseconds));
+        }
+
+        return arrivesAt;
+    }
+
+    private void HandleArrival(InFlightMessage message)
+    {
+        var (from, to, incarnation, envelope) = (message.From, message.To, message.TargetIncarnation, message.Envelope);
+        message.Clear();
+        _messagePool.Push(message);
+        if (!to.IsRunning || to.Incarnation != incarnation)
+        {
+            UndeliverableCount++;
+            if (to.ResetsConnections)
+            {
+                world.BreakConnection(from, to.Address);
+            }
+        }
+        else
+        {
+            to.Receive(envelope);
+        }
+    }
+
+    /// <summary>One message on its way; used again for the next one, since there are millions.</summary>
+    private sealed class InFlightMessage
+    {
+        private readonly SimulatedChordNetwork _network;
+        private SimulatedChordHost? _from;
+        private SimulatedChordHost? _to;
+
+        public InFlightMessage(SimulatedChordNetwork network)
+        {
+            _network = network;
+            ArrivalCallback = OnArrival;
+        }
+
+        public Action ArrivalCallback { get; }
+
+        public SimulatedChordHost From => _from!;
+
+        public SimulatedChordHost To => _to!;
+
+        public int TargetIncarnation { get; private set; }
+
+        public Envelope Envelope { get; private set; }
+
+        public void Initialize(SimulatedChordHost from, SimulatedChordHost to, in Envelope envelope)
+        {
+            (_from, _to, TargetIncarnation, Envelope) = (from, to, to.Incarnation, envelope);
+        }
+
+        public void Clear()
+        {
+            (_from, _to, Envelope) = (null, null, default);
+        }
+
+        private void OnArrival() => _network.HandleArrival(this);
+    }
+}

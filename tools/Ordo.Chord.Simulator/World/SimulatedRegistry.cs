@@ -1,0 +1,89 @@
+namespace Ordo.Chord.Simulator;
+
+/// <summary>
+/// The registry of specs/s08 as its nodes see it: each gets the table when it changes and every second, and who has
+/// ended is dropped after a while.
+/// </summary>
+internal sealed class SimulatedRegistry(ChordSimulationWorld world)
+{
+    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan DeregistrationDelay = TimeSpan.FromSeconds(3);
+    private static readonly HashSet<string> ClassicAddresses = [];
+
+    private readonly List<SimulatedChordNode> _table = [];
+
+    /// <summary>A node to which nobody in the table has answered yet; null when there is none.</summary>
+    public SimulatedChordNode? NodeWithUnreachablePeers { get; set; }
+
+    /// <summary>
+    /// Gives a node its place. What others say to it waits until it has the table, as the ports of the product do it.
+    /// </summary>
+    public void Register(SimulatedChordNode node, bool canReachPeers = true)
+    {
+        NodeWithUnreachablePeers = canReachPeers ? NodeWithUnreachablePeers : node;
+        _table.Add(node);
+        world.Trace.WriteLine($"{node.Self.Address} is registered");
+        node.Host.Pause();
+        BroadcastTable();
+        SchedulePoll(node);
+    }
+
+    /// <summary>Takes a place back.</summary>
+    public void Deregister(SimulatedChordNode node)
+    {
+        if (_table.Remove(node))
+        {
+            world.Trace.WriteLine($"{node.Self.Address} is in the registry no more");
+            BroadcastTable();
+        }
+    }
+
+    private void SchedulePoll(SimulatedChordNode node) => world.Events.ScheduleAfter(PollInterval, () =>
+        {
+            if (!node.IsAlive)
+            {
+                world.Events.ScheduleAfter(DeregistrationDelay, () => Deregister(node));
+            }
+            else if (_table.Contains(node))
+            {
+                SendTable(node);
+                SchedulePoll(node);
+            }
+        });
+
+    private void BroadcastTable()
+    {
+        foreach (var node in _table)
+        {
+            SendTable(node);
+        }
+    }
+
+    private void SendTable(SimulatedChordNode node) =>
+        world.Events.ScheduleAfter(world.Network.PickLatency() + node.Host.ExtraLatency, () =>
+        {
+            if (node.IsAlive && _table.Contains(node))
+            {
+                var others = _table.ConvertAll(registered => registered.Self);
+                others.Remove(node.Self);
+                others.Sort(static (left, right) => left.Id.CompareTo(right.Id));
+                var predecessor = others.FindLast(other => other.Id < node.Self.Id)
+                    ?? (others.Count > 0 ? others[^1] : null);
+                var isFirst = node.Machine.State == Ordo.Chord.Core.Maintenance.NodeState.NotJoined;
+                node.Execute(
+                    (machine, now) =>
+                        machine.ApplyRegistryTable(
+                            now,
+                            node == NodeWithUnreachablePeers ? null : predecessor,
+                            node == NodeWithUnreachablePeers ? [] : others,
+                            ClassicAddresses,
+                            node == NodeWithUnreachablePeers ? others : []
+                        )
+                );
+                if (isFirst)
+                {
+                    node.Host.Resume();
+                }
+            }
+        });
+}

@@ -1,0 +1,182 @@
+using Ordo.Classics.Core;
+using Ordo.Classics.Core.Primary;
+
+namespace Ordo.Classics.Simulator;
+
+/// <summary>The invariants of the primary-based sequencer, checked on its disks, lines and messages.</summary>
+internal sealed class PrimaryInvariantChecker(OrderingProtocol protocol, int serverCount)
+{
+    public const string UniqueIdsInvariant = "No ID is issued twice";
+    public const string RealTimeOrderInvariant = "IDs follow real time";
+    public const string TotalOrderInvariant = "All servers apply updates in the same order";
+    public const string DurabilityInvariant = "No acknowledged ID is lost";
+    public const string OnePrimaryPerViewInvariant = "At most one primary commits in a view";
+    public const string NoNumberExhaustionInvariant = "Views, epochs, IDs and clocks are not exhausted";
+    public const string ProgressInvariant = "Progress";
+
+    private readonly HashSet<long> _receivedIds = [];
+    private readonly Dictionary<int, ServerState> _storedStates = [];
+
+    /// <summary>The highest ID that each server has ever stored, even if it has lost its disk since.</summary>
+    private readonly Dictionary<int, long> _highestStoredIds = [];
+
+    private readonly Dictionary<int, long> _lastAppliedIds = [];
+    private readonly Dictionary<long, string> _deliveredRequests = [];
+    private readonly Dictionary<int, int> _startCounts = [];
+    private readonly Dictionary<long, (int Server, int Start)> _primaryByView = [];
+
+    /// <summary>The highest ID that a client has received so far.</summary>
+    public long HighestId { get; private set; }
+
+    /// <summary>The highest view or epoch that a server has stored so far.</summary>
+    public long HighestView { get; private set; }
+
+    public void OnStart(int server) => _startCounts[server] = _startCounts.GetValueOrDefault(server) + 1;
+
+    /// <summary>Allows a disk to be lost if the remaining ones include a server of every quorum.</summary>
+    public bool TryLoseDisk(int server)
+    {
+        if (_storedStates.Keys.Count(other => other != server) < NodeSettings.GetMinOverlapSize(serverCount))
+        {
+            return false;
+        }
+
+        _storedStates.Remove(server);
+        _lastAppliedIds.Remove(server);
+        return true;
+    }
+
+    public void OnStep(int server, Effects<Message> effects)
+    {
+        if (ServerState.Decode(effects.Records) is { } state)
+        {
+            _storedStates[server] = state;
+            HighestView = Math.Max(HighestView, state.View);
+            _highestStoredIds[server] = Math.Max(_highestStoredIds.GetValueOrDefault(server), state.LastId);
+        }
+
+        CheckApplyOrder(server, effects.ConsoleLines);
+        foreach (var (_, message) in effects.Messages)
+        {
+            if (NumberJumpFilter.GetHighestNumber(message) >= NumberJumpFilter.MaxNumber)
+            {
+                throw new InvariantViolationException(NoNumberExhaustionInvariant, $"Server {server} sent {message}.");
+            }
+
+            if (message is IdIssuedResponse issued)
+            {
+                CheckStored(issued.Id);
+            }
+            else if (message is UpdateId { IsCommitted: true } update)
+            {
+                CheckPrimary(server, update.View);
+            }
+        }
+
+        // A primary commits the requests of its own clients without a message. A backup answers in the primary's view.
+        var respondsToClient = effects.Messages.Any(sent => sent.Message is IdIssuedResponse);
+        if (protocol == OrderingProtocol.Primary && respondsToClient && _storedStates.TryGetValue(server, out var disk))
+        {
+            if ((disk.View - 1) % serverCount == server - 1)
+            {
+                CheckPrimary(server, disk.View);
+            }
+        }
+    }
+
+    public void OnIdReceived(long id, long highestIdBeforeRequest)
+    {
+        Require(_receivedIds.Add(id), UniqueIdsInvariant, $"Two clients received ID {id}.");
+        Require(
+            id > highestIdBeforeRequest,
+            RealTimeOrderInvariant,
+            $"A request got ID {id}, although it was sent after a client had received ID {highestIdBeforeRequest}."
+        );
+        HighestId = Math.Max(HighestId, id);
+    }
+
+    public void CheckProgress(int responseCount, int expectedCount) =>
+        Require(
+            responseCount == expectedCount,
+            ProgressInvariant,
+            $"After the faults, only {responseCount} of {expectedCount} requests got IDs."
+        );
+
+    public void CheckFinalValues()
+    {
+        var values = Enumerable
+            .Range(1, serverCount)
+            .Select(server => _storedStates.GetValueOrDefault(server)?.LastId ?? 0);
+        var text = string.Join(", ", values);
+        Require(
+            values.Min() >= HighestId,
+            DurabilityInvariant,
+            $"ID {HighestId} was issued, but the servers end with {text}."
+        );
+        Require(
+            values.Min() == values.Max(),
+            TotalOrderInvariant,
+            $"The servers end with the different values {text}."
+        );
+    }
+
+    private static void Require(bool condition, string invariant, string details)
+    {
+        if (!condition)
+        {
+            throw new InvariantViolationException(invariant, details);
+        }
+    }
+
+    /// <summary>
+    /// Every server applies updates in the order of their IDs, although it may miss some. Under multicast, each server
+    /// numbers the requests itself, so all must also give the same ID to the same request.
+    /// </summary>
+    private void CheckApplyOrder(int server, IReadOnlyList<string> lines)
+    {
+        string? request = null;
+        foreach (var parts in lines.Select(line => line.Split(' ')))
+        {
+            if (parts is ["Server", _, "delivered", .. var description])
+            {
+                request = string.Join(' ', description);
+            }
+            else if (parts is ["Updated", "id", "from", _, "to", var number, ..])
+            {
+                var id = long.Parse(number);
+                var previous = _lastAppliedIds.GetValueOrDefault(server);
+                Require(id > previous, TotalOrderInvariant, $"Server {server} applied ID {id} after ID {previous}.");
+                _lastAppliedIds[server] = id;
+                if (request is not null && !_deliveredRequests.TryAdd(id, request))
+                {
+                    var other = _deliveredRequests[id];
+                    Require(other == request, TotalOrderInvariant, $"ID {id} was given to both {other} and {request}.");
+                }
+
+                request = null;
+            }
+        }
+    }
+
+    private void CheckStored(long id)
+    {
+        var copies = _highestStoredIds.Values.Count(stored => stored >= id);
+        var required = protocol == OrderingProtocol.Primary ? NodeSettings.GetQuorumSize(serverCount) : serverCount;
+        Require(
+            copies >= required,
+            DurabilityInvariant,
+            $"ID {id} was issued when {copies} of {serverCount} servers had stored it."
+        );
+    }
+
+    private void CheckPrimary(int server, long view)
+    {
+        var primary = (Server: server, Start: _startCounts[server]);
+        _primaryByView.TryAdd(view, primary);
+        Require(
+            _primaryByView[view] == primary,
+            OnePrimaryPerViewInvariant,
+            $"The processes (server, start) {_primaryByView[view]} and {primary} both committed in view {view}."
+        );
+    }
+}

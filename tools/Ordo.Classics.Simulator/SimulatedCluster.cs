@@ -1,0 +1,499 @@
+using Ordo.Classics.Core;
+using Ordo.Primitives;
+
+namespace Ordo.Classics.Simulator;
+
+/// <summary>How the simulated network treats the messages between two nodes.</summary>
+internal enum ChannelKind
+{
+    /// <summary>
+    /// Each message has its own TCP connection. Messages overtake each other, and any one of them can be lost.
+    /// </summary>
+    Unordered,
+
+    /// <summary>
+    /// A pair of nodes shares one TCP connection. Messages arrive in order, and a loss breaks the connection. Both nodes
+    /// learn of the break before they receive anything on the next connection.
+    /// </summary>
+    Fifo,
+}
+
+/// <summary>
+/// Runs nodes in simulated time, through crashes, restarts, pauses, delays, reordering, lost messages and partitions.
+/// The seed determines everything, so a failure can be replayed.
+/// </summary>
+/// <param name="random">The source of all decisions.</param>
+/// <param name="nodeNumbers">The numbers of the nodes.</param>
+/// <param name="createNode">Creates a node from its number and its persisted records.</param>
+/// <param name="channelKind">How the network behaves.</param>
+/// <param name="trace">Receives a line for each event, if it is not null.</param>
+internal sealed class SimulatedCluster<TMessage>(
+    SeededRandom random,
+    IReadOnlyList<int> nodeNumbers,
+    Func<int, IReadOnlyList<byte[]>, INode<TMessage>> createNode,
+    ChannelKind channelKind,
+    TextWriter? trace
+)
+{
+    private const int MaxEvents = 5_000_000;
+    private const double LossProbability = 0.005;
+    private const double LongDelayProbability = 0.02;
+    private const double CrashDuringStepProbability = 0.002;
+
+    private readonly Dictionary<int, SimulatedHost> _hosts = nodeNumbers.ToDictionary(
+        number => number,
+        _ => new SimulatedHost()
+    );
+    private readonly PriorityQueue<Action, (long Microseconds, long Sequence)> _events = new();
+    private readonly Dictionary<(int Low, int High), Connection> _connections = [];
+    private readonly HashSet<(int From, int To)> _blockedLinks = [];
+    private readonly Dictionary<long, Action<TMessage>> _responseCallbacks = [];
+    private long _eventCount;
+    private long _clientCount;
+    private bool _faultsEnabled;
+
+    public Instant Now { get; private set; }
+
+    /// <summary>
+    /// Is called with a node's number and its effects once these are durable, before the messages are sent. Checkers
+    /// observe the run through it.
+    /// </summary>
+    public Action<int, Effects<TMessage>>? OnStep { get; set; }
+
+    /// <summary>Decides whether a node that is about to restart may lose its disk. By default none does.</summary>
+    public Func<int, bool> CanLoseDisk { get; set; } = _ => false;
+
+    /// <summary>Returns a running node, or null if it is down.</summary>
+    public INode<TMessage>? GetNode(int number) => _hosts[number].Node;
+
+    /// <summary>Starts all nodes at slightly different times, and injects faults for the given duration.</summary>
+    public void RunWithFaults(TimeSpan duration)
+    {
+        _faultsEnabled = true;
+        foreach (var number in nodeNumbers)
+        {
+            ScheduleAfter(RandomMilliseconds(0, 500), () => Start(number));
+        }
+
+        ScheduleAfter(RandomMilliseconds(0, 1000), InjectFault);
+        Run(duration);
+    }
+
+    /// <summary>Ends all partitions, starts all nodes and runs without new faults. Progress can be checked afterward.</summary>
+    public void RunWithoutFaults(TimeSpan duration)
+    {
+        trace?.WriteLine($"{Now} all faults end");
+        _faultsEnabled = false;
+        _blockedLinks.Clear();
+        foreach (var number in nodeNumbers)
+        {
+            Start(number);
+        }
+
+        Run(duration);
+    }
+
+    public void ScheduleAfter(TimeSpan delay, Action action) => ScheduleAt(Now + delay, action);
+
+    /// <summary>Sends a client request to a node. The callback is never called if the node does not respond.</summary>
+    public void SendRequest(int number, TMessage request, Action<TMessage> onResponse)
+    {
+        var node = _hosts[number].Node;
+        var client = Address.ForClient(++_clientCount);
+        _responseCallbacks[client.Number] = onResponse;
+        ScheduleInput(number, node, Now + RandomNetworkDelay(), effects =>
+        {
+            trace?.WriteLine($"{Now} {number} <- {client}: {request}");
+            node!.Receive(client, request, Now, effects);
+        });
+    }
+
+    /// <summary>Delivers a message that claims to come from another node, which has not sent it.</summary>
+    public void SendForgedMessage(int sender, int receiver, TMessage message)
+    {
+        var node = _hosts[receiver].Node;
+        ScheduleInput(receiver, node, Now, effects =>
+        {
+            trace?.WriteLine($"{Now} {receiver} <- {sender} (forged): {message}");
+            node!.Receive(Address.ForNode(sender), message, Now, effects);
+        });
+    }
+
+    /// <summary>Crashes a node now, and starts it again after the downtime.</summary>
+    public void Restart(int number, TimeSpan downtime, bool losesDisk)
+    {
+        Kill(number);
+        if (losesDisk)
+        {
+            trace?.WriteLine($"{Now} {number} loses its disk");
+            _hosts[number].Records.Clear();
+        }
+
+        ScheduleAfter(downtime, () => Start(number));
+    }
+
+    /// <summary>Lets time pass.</summary>
+    public void Run(TimeSpan duration)
+    {
+        var end = Now + duration;
+        while (_events.TryPeek(out var action, out var due) && due.Microseconds <= end.Microseconds)
+        {
+            if (_eventCount > MaxEvents)
+            {
+                throw new InvariantViolationException("Progress", $"The run needs more than {MaxEvents} events.");
+            }
+
+            _events.Dequeue();
+            Now = new Instant(due.Microseconds);
+            action();
+        }
+
+        Now = end;
+    }
+
+    private void InjectFault()
+    {
+        if (!_faultsEnabled)
+        {
+            return;
+        }
+
+        var number = nodeNumbers[random.Next(nodeNumbers.Count)];
+        switch (random.Next(10))
+        {
+            case < 3:
+                Crash(number);
+                break;
+            case 3:
+                nodeNumbers.Where(_ => random.NextBool(0.7)).ToList().ForEach(Crash);
+                break;
+            case 4:
+                _hosts[number].PausedUntil = Instant.Max(
+                    _hosts[number].PausedUntil,
+                    Now + RandomMilliseconds(100, 2000)
+                );
+                trace?.WriteLine($"{Now} {number} is paused until {_hosts[number].PausedUntil}");
+                break;
+            case < 7:
+                CreatePartition();
+                break;
+            default:
+                trace?.WriteLine($"{Now} the partition heals");
+                _blockedLinks.Clear();
+                break;
+        }
+
+        ScheduleAfter(RandomMilliseconds(50, 2000), InjectFault);
+    }
+
+    /// <summary>Either splits the nodes into two groups, or blocks random links in one direction.</summary>
+    private void CreatePartition()
+    {
+        _blockedLinks.Clear();
+        var isSplit = random.NextBool(0.7);
+        var group = nodeNumbers.Where(_ => random.NextBool(0.5)).ToHashSet();
+        foreach (var (from, to) in nodeNumbers.SelectMany(from => nodeNumbers.Select(to => (from, to))))
+        {
+            if (from != to && (isSplit ? group.Contains(from) != group.Contains(to) : random.NextBool(0.3)))
+            {
+                _blockedLinks.Add((from, to));
+            }
+        }
+
+        trace?.WriteLine($"{Now} partition blocks {string.Join(' ', _blockedLinks)}");
+    }
+
+    private void Start(int number)
+    {
+        var host = _hosts[number];
+        if (host.Node is not null)
+        {
+            return;
+        }
+
+        if (_faultsEnabled && random.NextBool(0.1) && CanLoseDisk(number))
+        {
+            trace?.WriteLine($"{Now} {number} loses its disk");
+            host.Records.Clear();
+        }
+
+        trace?.WriteLine($"{Now} {number} starts");
+        var node = createNode(number, [.. host.Records]);
+        (host.Node, host.PausedUntil, host.TimerDueAt) = (node, Now, Instant.DistantFuture);
+        Step(number, effects => node.Start(Now, effects));
+    }
+
+    private void Crash(int number)
+    {
+        if (_hosts[number].Node is null)
+        {
+            return;
+        }
+
+        Kill(number);
+        ScheduleAfter(random.NextBool(0.5) ? RandomMilliseconds(1, 200) : RandomMilliseconds(200, 4000), () =>
+            Start(number)
+        );
+    }
+
+    /// <summary>A killed process closes its connections. After a power failure, no peer notices at first.</summary>
+    private void Kill(int number)
+    {
+        var isSilent = random.NextBool(0.3);
+        trace?.WriteLine($"{Now} {number} {(isSilent ? "loses power" : "crashes")}");
+        _hosts[number].Node = null;
+        if (!isSilent)
+        {
+            foreach (var peer in nodeNumbers.Where(peer => peer != number))
+            {
+                BreakConnection(number, peer, GetConnection(number, peer));
+            }
+        }
+    }
+
+    /// <summary>Gives a node one input and carries out its effects. It may crash before or after the flush.</summary>
+    private void Step(int number, Action<Effects<TMessage>> input)
+    {
+        var host = _hosts[number];
+        var effects = new Effects<TMessage>();
+        input(effects);
+        var crashes = _faultsEnabled && effects.Records.Count > 0 && random.NextBool(CrashDuringStepProbability);
+        if (crashes && random.NextBool(0.5))
+        {
+            Crash(number);
+            return;
+        }
+
+        if (effects.ReplacesRecords)
+        {
+            host.Records.Clear();
+        }
+
+        host.Records.AddRange(effects.Records);
+        foreach (var line in effects.ConsoleLines)
+        {
+            trace?.WriteLine($"{Now} {number} prints: {line}");
+        }
+
+        OnStep?.Invoke(number, effects);
+        var sentCount = crashes ? random.Next(effects.Messages.Count + 1) : effects.Messages.Count;
+        foreach (var (to, message) in effects.Messages.Take(sentCount))
+        {
+            Send(number, to, message);
+        }
+
+        if (crashes)
+        {
+            Crash(number);
+        }
+        else
+        {
+            SetTimer(number);
+        }
+    }
+
+    private void SetTimer(int number)
+    {
+        var host = _hosts[number];
+        var node = host.Node!;
+        var dueAt = Instant.Max(node.NextTickAt, Now);
+        if (dueAt >= host.TimerDueAt)
+        {
+            return;
+        }
+
+        host.TimerDueAt = dueAt;
+        ScheduleInput(number, node, dueAt, effects =>
+        {
+            if (host.TimerDueAt <= Now)
+            {
+                host.TimerDueAt = Instant.DistantFuture;
+            }
+
+            if (node.NextTickAt <= Now)
+            {
+                node.Tick(Now, effects);
+            }
+        });
+    }
+
+    private void Send(int from, Address to, TMessage message)
+    {
+        if (to.IsClient)
+        {
+            trace?.WriteLine($"{Now} {to} <- {from}: {message}");
+            if (_responseCallbacks.Remove(to.Number, out var onResponse))
+            {
+                ScheduleAfter(RandomNetworkDelay(), () => onResponse(message));
+            }
+
+            return;
+        }
+
+        var receiver = (int)to.Number;
+        var connection = GetConnection(from, receiver);
+        var isLost = _blockedLinks.Contains((from, receiver)) || (_faultsEnabled && random.NextBool(LossProbability));
+        if (receiver != from && isLost)
+        {
+            trace?.WriteLine($"{Now} {receiver} <- {from} is lost: {message}");
+            if (channelKind == ChannelKind.Fifo)
+            {
+                BreakConnection(
+                    from,
+                    receiver,
+                    connection,
+                    detectionDelay: random.NextBool(0.5) ? RandomMilliseconds(0, 1500) : TimeSpan.Zero
+                );
+            }
+
+            return;
+        }
+
+        var node = _hosts[receiver].Node;
+        if (node is null || (channelKind == ChannelKind.Fifo && connection.BelongsToEarlierProcess(this)))
+        {
+            BreakConnection(from, receiver, connection);
+            return;
+        }
+
+        if (Now < connection.BrokenUntil)
+        {
+            return;
+        }
+
+        var arrival = Now + RandomNetworkDelay();
+        if (channelKind == ChannelKind.Fifo)
+        {
+            connection.Open(this);
+            arrival = connection.ReserveArrivalTime(receiver, arrival);
+        }
+
+        ScheduleInput(receiver, node, arrival, effects =>
+        {
+            trace?.WriteLine($"{Now} {receiver} <- {from}: {message}");
+            node.Receive(Address.ForNode(from), message, Now, effects);
+        });
+    }
+
+    /// <summary>Reports a broken connection to both ends, after the messages that are already on their way.</summary>
+    /// <param name="detectionDelay">How long it takes the nodes to notice. What they send until then is lost.</param>
+    private void BreakConnection(int first, int second, Connection connection, TimeSpan detectionDelay = default)
+    {
+        if (Now < connection.BrokenUntil)
+        {
+            return;
+        }
+
+        var detectedAt = Now + detectionDelay + RandomNetworkDelay();
+        if (channelKind == ChannelKind.Fifo)
+        {
+            detectedAt = connection.Close(detectedAt);
+        }
+
+        foreach (var (number, peer) in (ReadOnlySpan<(int, int)>)[(first, second), (second, first)])
+        {
+            // A node that starts in the meantime is notified too, because what it sends until then is lost.
+            ScheduleAt(detectedAt, () =>
+            {
+                var node = _hosts[number].Node;
+                Enqueue(number, node, effects =>
+                {
+                    trace?.WriteLine($"{Now} {number} is disconnected from {peer}");
+                    node!.OnDisconnected(Address.ForNode(peer), Now, effects);
+                });
+            });
+        }
+    }
+
+    /// <summary>Schedules an input for one process. It is dropped if that process has ended by then.</summary>
+    private void ScheduleInput(int number, INode<TMessage>? node, Instant dueAt, Action<Effects<TMessage>> input) =>
+        ScheduleAt(dueAt, () => Enqueue(number, node, input));
+
+    /// <summary>Hands an input to a process. A paused process gets its inputs later, in the same order.</summary>
+    private void Enqueue(int number, INode<TMessage>? node, Action<Effects<TMessage>> input)
+    {
+        var host = _hosts[number];
+        host.Inputs.Enqueue((node, input));
+        Drain();
+
+        void Drain()
+        {
+            if (Now < host.PausedUntil)
+            {
+                ScheduleAt(host.PausedUntil, Drain);
+                return;
+            }
+
+            while (host.Inputs.TryDequeue(out var next))
+            {
+                if (next.Node is not null && next.Node == host.Node)
+                {
+                    Step(number, next.Input);
+                }
+            }
+        }
+    }
+
+    private Connection GetConnection(int first, int second)
+    {
+        var key = (Math.Min(first, second), Math.Max(first, second));
+        return _connections.TryGetValue(key, out var connection)
+            ? connection
+            : _connections[key] = new Connection(key.Item1, key.Item2);
+    }
+
+    private void ScheduleAt(Instant dueAt, Action action) =>
+        _events.Enqueue(action, (dueAt.Microseconds, _eventCount++));
+
+    private TimeSpan RandomNetworkDelay() =>
+        _faultsEnabled && random.NextBool(LongDelayProbability)
+            ? RandomMilliseconds(10, 1200)
+            : RandomMilliseconds(0.05, 3);
+
+    private TimeSpan RandomMilliseconds(double min, double max) =>
+        random.NextInRange(TimeSpan.FromMilliseconds(min), TimeSpan.FromMilliseconds(max));
+
+    /// <summary>A machine with its disk, and the process that runs on it.</summary>
+    private sealed class SimulatedHost
+    {
+        public List<byte[]> Records { get; } = [];
+        public Queue<(INode<TMessage>? Node, Action<Effects<TMessage>> Input)> Inputs { get; } = [];
+        public INode<TMessage>? Node { get; set; }
+        public Instant PausedUntil { get; set; }
+        public Instant TimerDueAt { get; set; }
+    }
+
+    /// <summary>The TCP connection between two nodes. Only <see cref="ChannelKind.Fifo"/> changes it.</summary>
+    private sealed class Connection(int low, int high)
+    {
+        private (INode<TMessage>?, INode<TMessage>?)? _processes;
+        private Instant _lastArrivalAtLow;
+        private Instant _lastArrivalAtHigh;
+
+        /// <summary>When the nodes learn of the last break. No new connection exists before that.</summary>
+        public Instant BrokenUntil { get; private set; }
+
+        public bool BelongsToEarlierProcess(SimulatedCluster<TMessage> cluster) =>
+            low != high && _processes is { } processes && processes != (cluster.GetNode(low), cluster.GetNode(high));
+
+        public void Open(SimulatedCluster<TMessage> cluster) =>
+            _processes = (cluster.GetNode(low), cluster.GetNode(high));
+
+        /// <summary>Delays a message so that it does not overtake an earlier one.</summary>
+        public Instant ReserveArrivalTime(int receiver, Instant earliest)
+        {
+            ref var last = ref receiver == low ? ref _lastArrivalAtLow : ref _lastArrivalAtHigh;
+            last = Instant.Max(last, earliest);
+            return last;
+        }
+
+        /// <summary>Returns when the nodes learn of the break.</summary>
+        public Instant Close(Instant earliest)
+        {
+            _processes = null;
+            BrokenUntil = Instant.Max(ReserveArrivalTime(low, earliest), ReserveArrivalTime(high, earliest));
+            _lastArrivalAtLow = _lastArrivalAtHigh = BrokenUntil;
+            return BrokenUntil;
+        }
+    }
+}

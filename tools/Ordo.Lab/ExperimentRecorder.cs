@@ -1,0 +1,217 @@
+using System.Buffers;
+using System.Text;
+using System.Text.Json;
+using Ordo.Primitives;
+using Ordo.Raft;
+using Ordo.Replication;
+using Ordo.Simulation;
+using Ordo.StateMachine;
+
+namespace Ordo.Lab;
+
+/// <summary>
+/// Writes down what is to be seen of an experiment: how members stand every few milliseconds, and all messages and
+/// answers.
+/// </summary>
+internal sealed class ExperimentRecorder
+{
+    private static readonly TimeSpan FrameInterval = TimeSpan.FromMilliseconds(20);
+    private static readonly string[] DisplayedSequences = ["orders", "invoices"];
+
+    private readonly ArrayBufferWriter<byte> _buffer = new();
+    private readonly List<(NetworkLink Link, string Kind, Instant Time, Instant? ArrivesAt)> _messages = [];
+    private readonly List<(MemberId Member, string Text, Instant Time)> _responses = [];
+
+    public ExperimentRecorder(LabExperiment experiment)
+    {
+        Experiment = experiment;
+        var observer = experiment.World.Observer;
+        observer.MessageSent = (link, message, arrivesAt) =>
+            _messages.Add((link, GetMessageKind(message), experiment.World.Events.Now, arrivesAt));
+        observer.CommandCompleted = (attempt, outcome, result) =>
+        {
+            if (FormatResponse(attempt.Command, outcome, result) is { } text)
+            {
+                _responses.Add((attempt.Target.Id, text, experiment.World.Events.Now));
+            }
+        };
+    }
+
+    public LabExperiment Experiment { get; }
+
+    /// <summary>Lets the world go on up to an instant, and writes nothing down.</summary>
+    public void RunWithoutRecording(Instant time)
+    {
+        Experiment.RunUntil(time);
+        _messages.Clear();
+        _responses.Clear();
+    }
+
+    /// <summary>Lets the world go on up to an instant.</summary>
+    public string RunUntil(Instant until)
+    {
+        var world = Experiment.World;
+        _buffer.ResetWrittenCount();
+        using var json = new Utf8JsonWriter(_buffer);
+        json.WriteStartObject();
+        json.WriteStartArray("frames");
+        do
+        {
+            var next = world.Events.Now + FrameInterval;
+            Experiment.RunUntil(next < until ? next : until);
+            WriteFrame(json);
+        } while (world.Events.Now < until && Experiment.Violation is null);
+        json.WriteEndArray();
+        WriteMessages(json);
+        WriteResponses(json);
+        if (Experiment.Violation is { } violation)
+        {
+            json.WriteStartObject("broken");
+            json.WriteString("checker", violation.Checker);
+            json.WriteString("message", violation.Message);
+            json.WriteEndObject();
+        }
+
+        json.WriteEndObject();
+        json.Flush();
+        return Encoding.UTF8.GetString(_buffer.WrittenSpan);
+    }
+
+    private void WriteFrame(Utf8JsonWriter json)
+    {
+        var world = Experiment.World;
+        json.WriteStartObject();
+        json.WriteNumber("at", world.Events.Now.Microseconds);
+        json.WriteStartArray("members");
+        OrdoState? newest = null;
+        foreach (var host in world.Hosts)
+        {
+            var member = host.RunningProcess?.Member;
+            newest =
+                member is not null && (newest is null || member.State.Position > newest.Position)
+                    ? member.State
+                    : newest;
+            WriteMember(json, host, member);
+        }
+
+        json.WriteEndArray();
+        json.WriteStartObject("last");
+        foreach (var name in DisplayedSequences)
+        {
+            if (newest is not null && newest.Sequences.TryGet(name, out var sequence))
+            {
+                json.WriteNumber(name, sequence.LastId);
+            }
+        }
+
+        json.WriteEndObject();
+        json.WriteEndObject();
+    }
+
+    private static void WriteMember(Utf8JsonWriter json, SimulatedHost host, Member? member)
+    {
+        json.WriteStartObject();
+        json.WriteString(
+            "is",
+            host.Process is null ? "down"
+                : host.Process.IsPaused ? "frozen"
+                : member is null ? "starting"
+                : FormatRole(member.Raft.Role)
+        );
+        json.WriteString(
+            "disk",
+            host.IsDiskHung ? "hangs"
+                : host.DiskLatencyFactor > 1 ? "slow"
+                : host.Disk.CapacityBytes < long.MaxValue ? "full"
+                : host.LyingDiskDurableState is not null ? "lies"
+                : host.HasSwappedDirectory ? "lied"
+                : ""
+        );
+        json.WriteBoolean("clock", host.Clock.WallOffsetMs == 0);
+        if (member is not null)
+        {
+            json.WriteNumber("term", member.Raft.Term.Value);
+            json.WriteNumber("last", member.Raft.LastIndex.Value);
+            json.WriteNumber("flushed", member.Raft.FlushedIndex.Value);
+            json.WriteNumber("commit", member.Raft.CommitIndex.Value);
+            json.WriteNumber("applied", member.AppliedIndex.Value);
+            json.WriteNumber("position", member.State.Position);
+            json.WriteString("hash", member.State.Hash.ToString());
+        }
+
+        json.WriteEndObject();
+    }
+
+    private void WriteMessages(Utf8JsonWriter json)
+    {
+        json.WriteStartArray("messages");
+        foreach (var (link, kind, time, arrivesAt) in _messages)
+        {
+            json.WriteStartArray();
+            json.WriteNumberValue(link.From.Value);
+            json.WriteNumberValue(link.To.Value);
+            json.WriteStringValue(kind);
+            json.WriteNumberValue(time.Microseconds);
+            json.WriteNumberValue(arrivesAt?.Microseconds ?? 0);
+            json.WriteEndArray();
+        }
+
+        json.WriteEndArray();
+        _messages.Clear();
+    }
+
+    private void WriteResponses(Utf8JsonWriter json)
+    {
+        json.WriteStartArray("answers");
+        foreach (var (member, text, time) in _responses)
+        {
+            json.WriteStartArray();
+            json.WriteNumberValue(time.Microseconds);
+            json.WriteNumberValue(member.Value);
+            json.WriteStringValue(text);
+            json.WriteEndArray();
+        }
+
+        json.WriteEndArray();
+        _responses.Clear();
+    }
+
+    private static string FormatRole(RaftRole role) =>
+        role switch
+        {
+            RaftRole.Leader => "leader",
+            RaftRole.Follower => "follower",
+            _ => "candidate",
+        };
+
+    private static string GetMessageKind(PeerMessage message) =>
+        message switch
+        {
+            AppendRequest => "entries",
+            AppendAccepted or AppendRejected => "stored",
+            PreVoteRequest or VoteRequest or TimeoutNow => "vote",
+            PreVoteReply or VoteReply => "voted",
+            ForwardedCommands or ForwardRejected => "command",
+            SnapshotChunk or SnapshotProgress => "snapshot",
+            _ => "beat",
+        };
+
+    private static string? FormatResponse(Command command, AttemptOutcome outcome, in CommandResult result)
+    {
+        var summary = command switch
+        {
+            NextIdsCommand next when outcome == AttemptOutcome.Completed && result.Status == CommandStatus.Ok =>
+                result.FirstValue == result.LastValue
+                    ? $"{next.Name} {result.FirstValue}"
+                    : $"{next.Name} {result.FirstValue}–{result.LastValue}",
+            NextIdsCommand next => outcome == AttemptOutcome.Completed ? $"{next.Name}: refused" : next.Name,
+            PublishCommand publish => $"{publish.Topic}: a message",
+            _ => null,
+        };
+        return summary is null ? null
+            : outcome == AttemptOutcome.Unavailable ? $"{summary}: not done, to be tried again"
+            : outcome == AttemptOutcome.Unknown ? $"{summary}: no answer in time"
+            : result.IsReplayed ? $"{summary} (asked again, the same answer)"
+            : summary;
+    }
+}

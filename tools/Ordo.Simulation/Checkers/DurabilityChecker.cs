@@ -1,0 +1,121 @@
+using Ordo.Primitives;
+using Ordo.Raft;
+
+namespace Ordo.Simulation;
+
+/// <summary>
+/// PROMISES 5 and 19: what is delivered anywhere is flushed on a majority, and what was flushed of it on a member is
+/// still there when that member has started again. It keeps its own account of each disk, from the flushes that ended.
+/// </summary>
+internal sealed class DurabilityChecker
+{
+    private readonly Dictionary<MemberId, DurableLog> _disks = []; // A replaced one is another one.
+
+    /// <summary>
+    /// What one disk holds for certain: everything up to a snapshot, and the terms of the entries behind.
+    /// </summary>
+    private sealed class DurableLog
+    {
+        public LogIndex SnapshotIndex { get; set; }
+
+        public List<Term> Terms { get; } = [];
+
+        public bool Contains(LogIndex index, Term term) =>
+            index <= SnapshotIndex || (index.Value <= Terms.Count && Terms[(int)index.Value - 1] == term);
+
+        /// <summary>Entries follow an index; a gap before them is what a snapshot covers.</summary>
+        public void WriteEntries(LogIndex previousIndex, ReadOnlySpan<RaftEntry> entries)
+        {
+            if (previousIndex.Value < Terms.Count)
+            {
+                Terms.RemoveRange((int)previousIndex.Value, Terms.Count - (int)previousIndex.Value);
+            }
+
+            while (Terms.Count < previousIndex.Value)
+            {
+                Terms.Add(default);
+            }
+
+            foreach (ref readonly var entry in entries)
+            {
+                Terms.Add(entry.Term);
+            }
+        }
+    }
+
+    /// <summary>A record with entries behind an index is flushed.</summary>
+    public void OnFlushed(MemberId member, LogIndex previousIndex, ReadOnlySpan<RaftEntry> entries) =>
+        GetDurableLog(member).WriteEntries(previousIndex, entries);
+
+    /// <summary>A snapshot from the leader is durable.</summary>
+    public void OnSnapshotInstalled(MemberId member, LogIndex index) =>
+        GetDurableLog(member).SnapshotIndex = LogIndex.Max(GetDurableLog(member).SnapshotIndex, index);
+
+    /// <summary>A member delivers an entry as the first.</summary>
+    /// <param name="memberships">
+    /// Those that may be in force: a leader counts by the newest one, and others hear of that later.
+    /// </param>
+    public void OnCommitted(MemberId member, LogIndex index, Term term, IEnumerable<Membership> memberships)
+    {
+        if (
+            !memberships.Any(members =>
+                members.Voters.Count(voter => GetDurableLog(voter).Contains(index, term)) > members.Voters.Count / 2
+            )
+        )
+        {
+            var flushedOn = _disks
+                .Where(disk => disk.Value.Contains(index, term))
+                .Select(disk => $"M{disk.Key.Value}/{disk.Key.Generation}");
+            throw new InvariantViolationException(
+                nameof(DurabilityChecker),
+                $"M{member} delivers entry {index} of term {term}, which is flushed on {string.Join(", ", flushedOn)} only"
+            );
+        }
+    }
+
+    /// <summary>A member has read its disk.</summary>
+    /// <param name="member">The member.</param>
+    /// <param name="snapshotIndex">What its snapshot covers.</param>
+    /// <param name="entries">The entries behind it.</param>
+    /// <param name="committed">What was delivered anywhere so far.</param>
+    public void OnRecovered(
+        MemberId member,
+        LogIndex snapshotIndex,
+        ReadOnlySpan<RaftEntry> entries,
+        StateMachineSafetyChecker committed
+    )
+    {
+        var beforeRestart = GetDurableLog(member);
+        var recovered = new DurableLog { SnapshotIndex = snapshotIndex };
+        recovered.WriteEntries(snapshotIndex, entries);
+        _disks[member] = recovered;
+        for (var index = committed.LastIndex; index > snapshotIndex; index -= 1)
+        {
+            var term = committed.TermAt(index);
+            if (!beforeRestart.Contains(index, term))
+            {
+                continue;
+            }
+
+            if (!recovered.Contains(index, term))
+            {
+                throw new InvariantViolationException(
+                    nameof(DurabilityChecker),
+                    $"M{member} started again without entry {index} of term {term}, which was flushed there and delivered"
+                );
+            }
+
+            return; // What comes before is equal as well: the terms of a log only rise (LogMatching).
+        }
+    }
+
+    private DurableLog GetDurableLog(MemberId member)
+    {
+        if (!_disks.TryGetValue(member, out var disk))
+        {
+            _disks[member] = disk = new DurableLog();
+        }
+
+        return disk;
+    }
+}

@@ -1,0 +1,47 @@
+using Ordo.Primitives;
+using Ordo.StateMachine;
+
+namespace Ordo.Simulation;
+
+/// <summary>
+/// PROMISES 22: the feature level rises only when every member runs a program that knows the new one.
+/// </summary>
+internal sealed class FeatureLevelChecker
+{
+    private readonly Dictionary<MemberId, int> _supportedLevels = [];
+
+    /// <summary>The level by now.</summary>
+    public int CurrentLevel { get; private set; } = FeatureLevel.Initial;
+
+    /// <summary>The program on a member knows the levels up to this one.</summary>
+    public void SetSupportedLevel(MemberId member, int level) => _supportedLevels[member] = level;
+
+    /// <summary>A command took effect while these were the members.</summary>
+    public void OnApplied(CommandExecution execution, IReadOnlyList<MemberId> members)
+    {
+        if (execution.Envelope.Command is RaiseFeatureLevelCommand raise)
+        {
+            OnLevelRaised(raise.TargetLevel, execution.Position, members);
+        }
+    }
+
+    /// <summary>The level rises, unless it is there already, and these members must know it.</summary>
+    public void OnLevelRaised(int targetLevel, ulong position, IReadOnlyList<MemberId> members)
+    {
+        CurrentLevel = Math.Max(CurrentLevel, targetLevel);
+        foreach (
+            var (member, level) in _supportedLevels.Where(supported =>
+                members.Any(member => member.Value == supported.Key.Value)
+            )
+        )
+        {
+            if (level < targetLevel)
+            {
+                throw new InvariantViolationException(
+                    nameof(FeatureLevelChecker),
+                    $"the feature level rose to {targetLevel} at position {position}, and M{member} knows only {level}"
+                );
+            }
+        }
+    }
+}

@@ -1,0 +1,139 @@
+using Ordo.StateMachine;
+
+namespace Ordo.Simulation;
+
+/// <summary>
+/// No permanent sequence of the <see cref="CommandGenerator"/> repeats a number, in one cluster or in any cluster that
+/// is restored from it. A period that is closed in a backup issues nothing until it is reopened.
+/// </summary>
+/// <remarks>This is also the operator's own record of the numbers in use, which outlives every cluster.</remarks>
+internal sealed class NumberUniquenessChecker
+{
+    private readonly Dictionary<CounterKey, (long Last, ulong Position)> _issued = [];
+    private readonly HashSet<CounterKey> _closedPeriods = [];
+    private readonly HashSet<CounterKey> _countersInBackup = [];
+    private readonly HashSet<string> _namesInBackup = [];
+
+    /// <summary>Whether no number was issued between the latest backup and the loss of its cluster.</summary>
+    public bool IsBackupComplete { get; private set; } = true;
+
+    /// <summary>The largest distance that a plain sequence of the latest backup moved after that backup.</summary>
+    public long MaxIdsIssuedAfterBackup { get; private set; }
+
+    /// <summary>The last number that any cluster issued, or 0. The date is the default for a plain sequence.</summary>
+    public long GetLastIssued(string name, DateOnly date) => _issued.GetValueOrDefault(new CounterKey(name, date)).Last;
+
+    /// <summary>Whether a last number was stated for every sequence in use that the backup does not know.</summary>
+    public bool AreNewSequencesUpToDate(OrdoState state) =>
+        _issued
+            .Keys.Where(counter => !_namesInBackup.Contains(counter.Name))
+            .GroupBy(counter => counter.Name)
+            .All(counters => counters.Any(counter => IsUpToDate(state, counter)));
+
+    /// <summary>Whether the last number was stated for every period in use that the backup does not know.</summary>
+    public bool AreNewPeriodsUpToDate(OrdoState state, string name) =>
+        _issued
+            .Keys.Where(counter => counter.Name == name && !_countersInBackup.Contains(counter))
+            .All(counter => IsUpToDate(state, counter));
+
+    /// <summary>A command took effect.</summary>
+    public void OnApplied(CommandExecution execution)
+    {
+        if (execution.Result is not { Status: CommandStatus.Ok, IsReplayed: false })
+        {
+            return;
+        }
+
+        switch (execution.Envelope.Command)
+        {
+            case NextIdsCommand next when IsPermanent(next.Name):
+                OnIssued(new CounterKey(next.Name, default), execution);
+                break;
+            case IssueNumbersCommand issue when IsPermanent(issue.Name):
+                OnIssued(new CounterKey(issue.Name, issue.Date), execution);
+                break;
+            case ClosePeriodCommand { IsClosed: true } close when IsPermanent(close.Name):
+                _closedPeriods.Add(CounterKey.ForPeriod(close.Name, close.Period));
+                break;
+            case ClosePeriodCommand reopen when IsPermanent(reopen.Name):
+                _closedPeriods.Remove(CounterKey.ForPeriod(reopen.Name, reopen.Period));
+                break;
+        }
+    }
+
+    /// <summary>The cluster is lost, and the next one is restored from this backup.</summary>
+    public void OnRestore(OrdoState backup)
+    {
+        _closedPeriods.Clear();
+        _countersInBackup.Clear();
+        _namesInBackup.Clear();
+        MaxIdsIssuedAfterBackup = 0;
+        foreach (var sequence in backup.Sequences.List("", int.MaxValue).Where(sequence => IsPermanent(sequence.Name)))
+        {
+            _namesInBackup.Add(sequence.Name);
+            var (last, position) = _issued.GetValueOrDefault(new CounterKey(sequence.Name, default));
+            if (position > backup.Position)
+            {
+                MaxIdsIssuedAfterBackup = Math.Max(MaxIdsIssuedAfterBackup, last - sequence.LastId);
+            }
+
+            foreach (var period in backup.Registers.Describe(sequence.Name)?.Periods ?? [])
+            {
+                var counter = CounterKey.ForPeriod(sequence.Name, period.Name);
+                _countersInBackup.Add(counter);
+                if (period.ClosedAtMs > 0)
+                {
+                    _closedPeriods.Add(counter);
+                }
+            }
+        }
+
+        IsBackupComplete = _issued.Values.All(issued => issued.Position <= backup.Position);
+    }
+
+    private static bool IsPermanent(string name) =>
+        name.StartsWith(CommandGenerator.PermanentPrefix, StringComparison.Ordinal);
+
+    private bool IsUpToDate(OrdoState state, CounterKey counter)
+    {
+        var last = _issued[counter].Last;
+        return state.Registers.Describe(counter.Name) is { } register
+            ? register.Periods.Any(period =>
+                CounterKey.ForPeriod(counter.Name, period.Name) == counter && period.LastId >= last
+            )
+            : state.Sequences.TryGet(counter.Name, out var sequence) && sequence.LastId >= last;
+    }
+
+    private void OnIssued(CounterKey counter, CommandExecution execution)
+    {
+        var result = execution.Result;
+        var number = $"{result.Template?.Format(result.FirstValue) ?? $"{result.FirstValue}"} of {counter.Name}";
+        if (_issued.TryGetValue(counter, out var earlier) && result.FirstValue <= earlier.Last)
+        {
+            throw new InvariantViolationException(
+                nameof(NumberUniquenessChecker),
+                $"{number} was issued at position {execution.Position}, although {earlier.Last} had been issued at position {earlier.Position}"
+            );
+        }
+
+        if (_closedPeriods.Contains(counter))
+        {
+            throw new InvariantViolationException(
+                nameof(NumberUniquenessChecker),
+                $"{number} was issued in a closed period"
+            );
+        }
+
+        _issued[counter] = (result.LastValue, execution.Position);
+    }
+
+    /// <summary>A plain sequence, or one daily period of a register.</summary>
+    private readonly record struct CounterKey(string Name, DateOnly Date)
+    {
+        public static CounterKey ForPeriod(string name, string period)
+        {
+            PeriodRule.TryParseDate(period, out var date);
+            return new CounterKey(name, date);
+        }
+    }
+}

@@ -1,0 +1,69 @@
+namespace Ordo.Simulation;
+
+/// <summary>
+/// A read, linearizable or local, sees what the sequence held at the position it was answered from; a local one never
+/// falls back on one member's life.
+/// </summary>
+internal sealed class ReadValueChecker
+{
+    private readonly Dictionary<string, List<(ulong Position, long? Last)>> _history = [];
+    private readonly Dictionary<string, ulong> _lastLocalReadPositions = [];
+
+    /// <summary>A sequence has another last id from a position on; null when it was removed.</summary>
+    public void OnValueChanged(string name, ulong position, long? last)
+    {
+        if (!_history.TryGetValue(name, out var values))
+        {
+            _history[name] = values = [];
+        }
+
+        values.Add((position, last));
+    }
+
+    /// <summary>A read has seen a value at a position.</summary>
+    public void CheckRead(string name, ulong position, long? last)
+    {
+        var expected = GetValueAt(name, position);
+        if (expected != last)
+        {
+            throw new InvariantViolationException(
+                nameof(ReadValueChecker),
+                $"a read of {name} saw {FormatValue(last)} at position {position}, it was {FormatValue(expected)}"
+            );
+        }
+    }
+
+    /// <summary>One life of a member has answered a local read from a position.</summary>
+    public void CheckLocalRead(string incarnation, ulong position)
+    {
+        if (_lastLocalReadPositions.TryGetValue(incarnation, out var previous) && position < previous)
+        {
+            throw new InvariantViolationException(
+                nameof(ReadValueChecker),
+                $"{incarnation} answered a local read from position {position} after one from {previous}"
+            );
+        }
+
+        _lastLocalReadPositions[incarnation] = position;
+    }
+
+    private long? GetValueAt(string name, ulong position)
+    {
+        if (!_history.TryGetValue(name, out var values))
+        {
+            return null;
+        }
+
+        int low = 0,
+            high = values.Count;
+        while (low < high)
+        {
+            var middle = (low + high) / 2;
+            (low, high) = values[middle].Position <= position ? (middle + 1, high) : (low, middle);
+        }
+
+        return low == 0 ? null : values[low - 1].Last;
+    }
+
+    private static string FormatValue(long? last) => last?.ToString() ?? "nothing";
+}

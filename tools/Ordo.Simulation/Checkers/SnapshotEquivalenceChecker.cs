@@ -1,0 +1,86 @@
+using Ordo.Primitives;
+using Ordo.StateMachine;
+
+namespace Ordo.Simulation;
+
+/// <summary>The effect of a command and the result of a read depend on nothing that a snapshot leaves out.</summary>
+/// <remarks>
+/// Two more states apply every command beside the reference state. One is read all the time and never reloaded, which
+/// exposes a read that writes. The other is replaced by its own snapshot again and again, which exposes a field that is
+/// not saved or not rebuilt.
+/// </remarks>
+/// <param name="createState">Returns a new copy of the initial state.</param>
+/// <param name="random">Chooses the reads, and when to reload.</param>
+/// <param name="reloadChance">The probability of a reload after a generated command.</param>
+internal sealed class SnapshotEquivalenceChecker(Func<OrdoState> createState, SeededRandom random, double reloadChance)
+{
+    private OrdoState _reloaded = createState();
+
+    /// <summary>The state that is never reloaded. Anyone may read it at any time.</summary>
+    public OrdoState ReadableState { get; } = createState();
+
+    /// <summary>The reference state has applied a command with this result, and now has this hash.</summary>
+    public void OnApplied(ReadOnlySpan<byte> bytes, CommandExecution execution, StateHash hash)
+    {
+        ApplyAndCompare(ReadableState, bytes, execution, hash, "that has been read");
+        ApplyAndCompare(_reloaded, bytes, execution, hash, "that was loaded from a snapshot");
+        if (!CommandGenerator.IsGenerated(execution.Envelope.Command))
+        {
+            return;
+        }
+
+        StateReads.Pick(random).Run(ReadableState, random);
+        if (random.NextBool(reloadChance))
+        {
+            Reload();
+        }
+    }
+
+    /// <summary>The reference state has applied a cluster configuration.</summary>
+    public void OnMembersChanged(ReadOnlySpan<byte> members)
+    {
+        ReadableState.ApplyConfiguration(members);
+        _reloaded.ApplyConfiguration(members);
+    }
+
+    private static void ApplyAndCompare(
+        OrdoState state,
+        ReadOnlySpan<byte> bytes,
+        CommandExecution expected,
+        StateHash hash,
+        string description
+    )
+    {
+        var result = state.Apply(bytes).Result;
+        if (result != expected.Result || state.Hash != hash)
+        {
+            throw new InvariantViolationException(
+                nameof(SnapshotEquivalenceChecker),
+                $"at position {expected.Position}, a state {description} applied {expected.Envelope.Command} "
+                    + $"with {result} and hash {state.Hash}, instead of {expected.Result} and hash {hash}"
+            );
+        }
+    }
+
+    private void Reload()
+    {
+        var loader = new StateSnapshotLoader();
+        _reloaded.CreateSnapshot().Write(loader.Append);
+        _reloaded = loader.Finish();
+
+        // Reads could fill a cache and hide that it started empty, so most reloads are not followed by any.
+        foreach (var read in random.NextBool(0.25) ? StateReads.All : [])
+        {
+            var seed = random.NextUInt64();
+            var expected = read.Run(ReadableState, new SeededRandom(seed));
+            var actual = read.Run(_reloaded, new SeededRandom(seed));
+            if (actual != expected)
+            {
+                throw new InvariantViolationException(
+                    nameof(SnapshotEquivalenceChecker),
+                    $"at position {ReadableState.Position}, {read.Name} returned '{actual}' after loading a snapshot, instead of '{expected}'"
+                );
+            }
+        }
+    }
+}

@@ -1,0 +1,43 @@
+using Ordo.Primitives;
+using Ordo.StateMachine;
+
+namespace Ordo.Simulation;
+
+/// <summary>
+/// PROMISES 3: states at the same position have the same hash. The measure is a state that applies the delivered
+/// commands one by one and is never saved, loaded or replaced.
+/// </summary>
+/// <param name="initialPosition">The position at which the cluster starts.</param>
+internal sealed class StateConsistencyChecker(ulong initialPosition = 0)
+{
+    private readonly List<StateHash> _hashes = [];
+
+    /// <summary>The measure has reached the next position (its initial one first).</summary>
+    public void AddReferenceHash(StateHash hash) => _hashes.Add(hash);
+
+    /// <summary>A member's state shows position and hash.</summary>
+    public void CheckHash(MemberId member, ulong position, StateHash hash)
+    {
+        if (position == 0 && initialPosition > 0)
+        {
+            return; // A member that joins a restored cluster is empty until it receives a snapshot.
+        }
+
+        var index = position - initialPosition;
+        if (index >= (ulong)_hashes.Count)
+        {
+            throw new InvariantViolationException(
+                nameof(StateConsistencyChecker),
+                $"M{member} is at position {position}, but only {_hashes.Count - 1} commands were delivered"
+            );
+        }
+
+        if (_hashes[(int)index] != hash)
+        {
+            throw new InvariantViolationException(
+                nameof(StateConsistencyChecker),
+                $"M{member} has {hash} at position {position} instead of {_hashes[(int)index]}"
+            );
+        }
+    }
+}

@@ -1,0 +1,102 @@
+using Ordo.StateMachine;
+
+namespace Ordo.Simulation;
+
+/// <summary>
+/// Follows a topic with limits; it confirms its place under a name, and now and then goes on from there.
+/// </summary>
+internal sealed class ConsumerClient(SimulationWorld world, int number, string topic)
+    : TopicReaderClient(world, number, topic)
+{
+    private readonly string _consumerName = $"reader-{number}";
+    private TopicCursor _lastSentCursor;
+    private TopicCursor _lastAcknowledgedCursor;
+    private bool _isCreated;
+
+    protected override void SendNextRequest()
+    {
+        if (!_isCreated)
+        {
+            SendCommand(PickHost(), new SetTopicCommand(Topic, PickRetention()), session: null, (_, outcome, _) =>
+            {
+                _isCreated = outcome == AttemptOutcome.Completed;
+                ScheduleNextRequest();
+            });
+        }
+        else if (Random.NextBool(0.05))
+        {
+            Read(
+                topics =>
+                {
+                    var description = topics.Find(Topic);
+                    return () =>
+                        ResumeFrom(
+                            new TopicCursor(
+                                description?.Id ?? 0,
+                                description?.Consumers.GetValueOrDefault(_consumerName) ?? 0
+                            )
+                        );
+                },
+                isLocal: false
+            );
+        }
+        else
+        {
+            base.SendNextRequest();
+        }
+    }
+
+    protected override void HandleMessages(TopicPage page)
+    {
+        Cursor = page.NextCursor;
+        if (!Random.NextBool(0.3))
+        {
+            ScheduleNextRequest();
+            return;
+        }
+
+        var cursor = Cursor;
+        _lastSentCursor = MaxCursor(_lastSentCursor, cursor);
+        SendCommand(
+            PickHost(),
+            new SetConsumerOffsetCommand(Topic, _consumerName, cursor.NextOffset, TopicId: cursor.TopicId),
+            session: null,
+            (_, outcome, result) =>
+            {
+                _lastAcknowledgedCursor =
+                    outcome == AttemptOutcome.Completed && result.Status == CommandStatus.Ok
+                        ? MaxCursor(_lastAcknowledgedCursor, cursor)
+                        : _lastAcknowledgedCursor;
+                ScheduleNextRequest();
+            }
+        );
+    }
+
+    private TopicCursor MaxCursor(TopicCursor a, TopicCursor b) =>
+        (GetCreationPosition(a.TopicId), a.NextOffset).CompareTo((GetCreationPosition(b.TopicId), b.NextOffset)) > 0
+            ? a
+            : b;
+
+    /// <summary>
+    /// The place that is kept is one that was confirmed, of this very topic and not of an earlier one of its name.
+    /// </summary>
+    private void ResumeFrom(TopicCursor stored)
+    {
+        if (
+            (
+                stored.TopicId == _lastAcknowledgedCursor.TopicId
+                && stored.NextOffset < _lastAcknowledgedCursor.NextOffset
+            )
+            || stored.NextOffset > (stored.TopicId == _lastSentCursor.TopicId ? _lastSentCursor.NextOffset : 0)
+        )
+        {
+            throw new InvariantViolationException(
+                nameof(ConsumerClient),
+                $"{_consumerName} of {Topic} confirmed {_lastAcknowledgedCursor}, sent {_lastSentCursor} last, and is to go on from {stored}"
+            );
+        }
+
+        Cursor = stored with { NextOffset = Math.Max(stored.NextOffset, 1) };
+        ScheduleNextRequest();
+    }
+}

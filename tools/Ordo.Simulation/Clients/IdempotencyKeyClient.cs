@@ -1,0 +1,160 @@
+using Ordo.StateMachine;
+
+namespace Ordo.Simulation;
+
+/// <summary>
+/// Asks for ids with a key, and tries again, here or elsewhere, also twice at the same instant, until there is an
+/// answer. Later it asks for old keys again, and now and then wrongly uses one for another request.
+/// </summary>
+internal sealed class IdempotencyKeyClient(SimulationWorld world, int number) : SimulatedClient(world, number)
+{
+    private readonly List<Command> _completed = [];
+    private int _keyCount;
+
+    private sealed class Request(Command command, ulong startPosition)
+    {
+        public Command Command { get; } = command;
+
+        /// <summary>What was answered to anybody when the first attempt began.</summary>
+        public ulong StartPosition { get; } = startPosition;
+
+        public int InFlight { get; set; }
+
+        public bool IsCompleted { get; set; }
+
+        public bool MayBeApplied { get; set; }
+    }
+
+    protected override void SendNextRequest()
+    {
+        switch (Random.Next(10))
+        {
+            case 0 when _completed.Count > 0:
+                ResendCompletedRequest(_completed[Random.Next(_completed.Count)]);
+                break;
+            case 1 when _completed.Count > 0:
+                ReuseKeyForDifferentRequest(_completed[Random.Next(_completed.Count)]);
+                break;
+            default:
+                var key = $"{Number}-{++_keyCount}";
+                StartRequest(
+                    ShouldPublish
+                        ? PickPublishCommand(key: key)
+                        : new NextIdsCommand(PickSequenceName(), PickCount(), IdempotencyKey: key)
+                );
+                break;
+        }
+    }
+
+    private void StartRequest(Command command)
+    {
+        var request = new Request(command, World.Checkers.Linearizability.AcknowledgedPosition);
+        SendAttempt(request);
+        if (Random.NextBool(0.1))
+        {
+            SendAttempt(request);
+        }
+    }
+
+    private void SendAttempt(Request request)
+    {
+        request.InFlight++;
+        SendCommand(PickHost(), request.Command, session: null, (_, outcome, result) =>
+            OnAttemptCompleted(request, outcome, result)
+        );
+    }
+
+    private void OnAttemptCompleted(Request request, AttemptOutcome outcome, in CommandResult result)
+    {
+        request.InFlight--;
+        var isQuotaExceeded = result.Status == CommandStatus.MessageQuotaExceeded;
+        request.MayBeApplied |= outcome != AttemptOutcome.Unavailable && !isQuotaExceeded;
+        if (outcome == AttemptOutcome.Completed && !isQuotaExceeded)
+        {
+            CheckResponse(request.Command, request.StartPosition, result);
+            if (!request.IsCompleted)
+            {
+                _completed.Add(request.Command);
+            }
+
+            request.IsCompleted = true;
+        }
+
+        if (request.InFlight > 0)
+        {
+            return;
+        }
+
+        if (request.IsCompleted)
+        {
+            ScheduleNextRequest();
+        }
+        else if (isQuotaExceeded || (!IsStopping && Random.NextBool(0.1)))
+        {
+            AbandonRequest(request);
+        }
+        else
+        {
+            RetryLater(() => SendAttempt(request));
+        }
+    }
+
+    private void AbandonRequest(Request request)
+    {
+        if (!request.MayBeApplied)
+        {
+            var (name, key) = ExactlyOnceChecker.GetIdempotencyKey(request.Command)!.Value;
+            World.AddFinalCheck(() => World.Checkers.ExactlyOnce.CheckNeverApplied(name, key));
+        }
+
+        ScheduleNextRequest();
+    }
+
+    private void CheckResponse(Command command, ulong startPosition, in CommandResult result)
+    {
+        var (name, key) = ExactlyOnceChecker.GetIdempotencyKey(command)!.Value;
+        if (result.Status != CommandStatus.Ok)
+        {
+            throw new InvariantViolationException(
+                nameof(ExactlyOnceChecker),
+                $"key {key} of {name} was answered {result.Status}"
+            );
+        }
+
+        var execution = World.Checkers.ExactlyOnce.CheckResponse(name, key, result);
+        World.Checkers.Linearizability.OnCommandCompleted(startPosition, execution.Position, $"key {key} of {name}");
+    }
+
+    private void ResendCompletedRequest(Command command) =>
+        SendCommand(PickHost(), command, session: null, (_, outcome, result) =>
+        {
+            if (outcome == AttemptOutcome.Completed)
+            {
+                CheckResponse(command, startPosition: 0, result);
+            }
+
+            ScheduleNextRequest();
+        });
+
+    private void ReuseKeyForDifferentRequest(Command command) =>
+        SendCommand(PickHost(), CreateConflictingCommand(command), session: null, (_, outcome, result) =>
+        {
+            if (outcome == AttemptOutcome.Completed && result.Status != CommandStatus.IdempotencyKeyReused)
+            {
+                throw new InvariantViolationException(
+                    nameof(ExactlyOnceChecker),
+                    $"the key of {command} was used for another request and answered {result.Status}"
+                );
+            }
+
+            ScheduleNextRequest();
+        });
+
+    private Command CreateConflictingCommand(Command command) =>
+        command switch
+        {
+            NextIdsCommand next => next with { Count = next.Count + 1 },
+            PublishCommand publish => publish with { Messages = [PickMessage()] },
+            _ => command,
+        };
+}

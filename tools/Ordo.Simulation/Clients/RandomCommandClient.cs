@@ -1,0 +1,52 @@
+using Ordo.StateMachine;
+
+namespace Ordo.Simulation;
+
+/// <summary>
+/// Sends generated commands of every kind, runs every kind of read at single members, and takes backups. It tries each
+/// request once and expects nothing of the result. The checkers look at what was applied.
+/// </summary>
+internal sealed class RandomCommandClient(SimulationWorld world, int number, CommandGenerator generator)
+    : SimulatedClient(world, number)
+{
+    protected override void SendNextRequest()
+    {
+        if (Random.NextBool(0.005))
+        {
+            Read(state => World.Backups.Add(new InMemoryBackup(state)), isLocal: false);
+        }
+        else if (Random.NextBool(0.2))
+        {
+            Read(state => StateReads.Pick(Random).Run(state, Random), isLocal: Random.NextBool(0.5));
+        }
+        else
+        {
+            Send(generator.Next(World.Checkers.SnapshotEquivalence!.ReadableState));
+        }
+    }
+
+    private void Send(GeneratedRequest request) =>
+        SendCommand(
+            PickHost(),
+            request.Command,
+            request.Session,
+            (_, _, result) =>
+            {
+                generator.OnResult(request.Command, result);
+                World.Counters.RequestsFenced += result.Status == CommandStatus.FencedAfterRestore ? 1 : 0;
+                ScheduleNextRequest();
+            },
+            request.Principal
+        );
+
+    private void Read(Action<OrdoState> read, bool isLocal)
+    {
+        Action Run(OrdoState state)
+        {
+            read(state);
+            return ScheduleNextRequest;
+        }
+
+        new StateReadAttempt(World, PickHost(), Run, onFailed: ScheduleNextRequest, isLocal).Start(PickTimeout());
+    }
+}

@@ -1,0 +1,128 @@
+using System.Text;
+using Ordo.Primitives;
+using Ordo.StateMachine;
+
+namespace Ordo.Simulation;
+
+/// <summary>
+/// One client: it asks, waits for the end, thinks, and asks again, until the run closes. It prefers one member and goes
+/// to others now and then.
+/// </summary>
+internal abstract class SimulatedClient
+{
+    /// <summary>A topic with limits.</summary>
+    public const string NewsTopic = "news";
+
+    /// <summary>A topic that replicas are made of: each of its messages counts.</summary>
+    protected const string LedgerTopic = "ledger";
+
+    /// <summary>A topic that is removed and created again.</summary>
+    public const string ShortLivedTopic = "brief";
+
+    private static readonly string[] SharedSequences = ["orders", "invoices"];
+
+    private int _messageCount;
+
+    protected SimulatedClient(SimulationWorld world, int number)
+    {
+        World = world;
+        Number = number;
+        Random = world.CreateRandom($"client {number}");
+    }
+
+    /// <summary>Whether the client has ended for good.</summary>
+    public bool IsDone { get; private set; }
+
+    protected SimulationWorld World { get; }
+
+    protected int Number { get; }
+
+    protected SeededRandom Random { get; }
+
+    /// <summary>Whether no new request is begun any more.</summary>
+    protected bool IsStopping => World.Events.Now >= World.ClientsStopAt;
+
+    /// <summary>Whether to publish this time: only once somebody has used a topic, which not all seeds do.</summary>
+    protected bool ShouldPublish =>
+        World.Checkers.FeatureLevels.CurrentLevel > FeatureLevel.Initial && Random.NextBool(0.3);
+
+    /// <summary>Begins.</summary>
+    public void Start() => ScheduleNextRequest();
+
+    /// <summary>Begins the next request.</summary>
+    protected abstract void SendNextRequest();
+
+    /// <summary>The request is over: thinks, and asks again.</summary>
+    protected void ScheduleNextRequest()
+    {
+        if (IsStopping)
+        {
+            IsDone = true;
+            return;
+        }
+
+        World.Events.ScheduleAfter(Random.NextInRange(TimeSpan.Zero, World.Profile.MaxThinkTime), SendNextRequest);
+    }
+
+    /// <summary>Tries something again after a while.</summary>
+    protected void RetryLater(Action action) =>
+        World.Events.ScheduleAfter(
+            Random.NextInRange(TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(150)),
+            action
+        );
+
+    /// <summary>A member to ask: often the own one, sometimes the one on which a fault is, else any.</summary>
+    protected SimulatedHost PickHost()
+    {
+        var hosts = World.Hosts;
+        return Random.Next(10) switch
+        {
+            < 5 => hosts[Number % hosts.Count],
+            < 7 when World.Faults.CurrentTarget is { } faultTarget => World.GetHost(faultTarget),
+            _ => hosts[Random.Next(hosts.Count)],
+        };
+    }
+
+    /// <summary>A sequence that is never removed: one for all clients, or this client's own.</summary>
+    protected string PickSequenceName() =>
+        Random.Next(3) switch
+        {
+            var shared and < 2 => SharedSequences[shared],
+            _ => $"own-{Number}",
+        };
+
+    protected int PickCount() => Random.NextBool(0.6) ? 1 : (int)Random.NextInRange(2, 5);
+
+    /// <summary>Messages that nobody else publishes, for a topic that is never removed unless one is given.</summary>
+    protected PublishCommand PickPublishCommand(string? topic = null, string? key = null) =>
+        new(
+            topic ?? (Random.NextBool(0.5) ? NewsTopic : LedgerTopic),
+            [.. Enumerable.Range(0, PickCount()).Select(_ => PickMessage())],
+            IdempotencyKey: key
+        );
+
+    protected MessageContent PickMessage() =>
+        new(
+            Encoding.ASCII.GetBytes($"{(Random.NextBool(0.01) ? "!" : "")}{Number}.{++_messageCount}"),
+            Random.NextBool(0.1) ? "text/plain" : ""
+        );
+
+    protected TopicRetention PickRetention() =>
+        Random.Next(3) switch
+        {
+            0 => new TopicRetention(MaxMessages: Random.NextInRange(1, 100)),
+            1 => new TopicRetention(MaxBytes: Random.NextInRange(100, 4000)),
+            _ => new TopicRetention(MaxMessages: 100, MaxAgeMs: Random.NextInRange(100, 10_000)),
+        };
+
+    protected TimeSpan PickTimeout() =>
+        TimeSpan.FromMilliseconds(Random.NextBool(0.1) ? Random.NextInRange(1, 50) : Random.NextInRange(500, 5000));
+
+    protected void SendCommand(
+        SimulatedHost target,
+        Command command,
+        SessionRequestId? session,
+        Action<CommandAttempt, AttemptOutcome, CommandResult> onCompleted,
+        Principal principal = default
+    ) => new CommandAttempt(World, target, command, session, onCompleted, principal).Start(PickTimeout());
+}

@@ -1,0 +1,79 @@
+using Ordo.StateMachine;
+
+namespace Ordo.Simulation;
+
+/// <summary>Reads a topic from its begin on, at one member until that ends, then at another.</summary>
+internal abstract class TopicReaderClient(SimulationWorld world, int number, string topic)
+    : SimulatedClient(world, number)
+{
+    private SimulatedHost? _host;
+
+    protected string Topic { get; } = topic;
+
+    /// <summary>What it reads next.</summary>
+    protected TopicCursor Cursor { get; set; } = new(0, 1);
+
+    protected override void SendNextRequest()
+    {
+        var (from, limit) = (Cursor, (int)Random.NextInRange(1, 40));
+        Read(topics =>
+        {
+            var page = topics.Read(Topic, from, limit);
+            return () => HandlePage(from, page);
+        });
+    }
+
+    /// <summary>Reads at the member that it follows.</summary>
+    protected void Read(Func<TopicTable, Action> read, bool isLocal = true) =>
+        new StateReadAttempt(World, _host ??= PickHost(), state => read(state.Topics), SwitchHost, isLocal).Start(
+            PickTimeout()
+        );
+
+    /// <summary>Messages came.</summary>
+    protected abstract void HandleMessages(TopicPage page);
+
+    /// <summary>The log position at which a topic was created, or 0.</summary>
+    protected ulong GetCreationPosition(ulong topicId) => World.Checkers.TopicOffsets.GetCreationPosition(topicId);
+
+    /// <summary>Messages were let go before they were read.</summary>
+    protected virtual void HandleOffsetOutOfRange(TopicPage page)
+    {
+        Cursor = page.NextCursor;
+        ScheduleNextRequest();
+    }
+
+    private void SwitchHost()
+    {
+        _host = null;
+        ScheduleNextRequest();
+    }
+
+    private void HandlePage(TopicCursor from, TopicPage? page)
+    {
+        // A local read on a member that is behind finds the cursor beyond the end. The messages will still arrive.
+        page = page is { Error: CursorError.BeyondEnd } ? null : page;
+        if (page is { Kind: TopicPageKind.Messages })
+        {
+            World.Counters.MessagesRead += page.Messages.Count;
+            World.Checkers.TopicReads.CheckPage(from, page);
+            HandleMessages(page);
+        }
+        else if (
+            page is { Kind: TopicPageKind.OffsetOutOfRange }
+            && GetCreationPosition(page.TopicId) >= GetCreationPosition(from.TopicId)
+        )
+        {
+            World.Counters.OffsetOutOfRangeReads++;
+            World.Checkers.CheckOffsetOutOfRange(Topic, from, page);
+            HandleOffsetOutOfRange(page);
+        }
+        else if (page is not null || Random.NextBool(0.05))
+        {
+            SwitchHost(); // The topic is not there yet, or still an earlier one of its name: the member is behind.
+        }
+        else
+        {
+            ScheduleNextRequest();
+        }
+    }
+}

@@ -1,0 +1,203 @@
+using Ordo.Primitives;
+
+namespace Ordo.Simulation;
+
+/// <summary>Brings the faults of a seed on and ends them, and knows which are on.</summary>
+internal sealed class FaultScheduler(SimulationWorld world)
+{
+    private const int MaxAttempts = 20;
+    private const int MinFaults = 12;
+    private const int MinFaultKinds = 5;
+
+    /// <summary>Kinds that come about in every cluster, for a seed in which too little happens by itself.</summary>
+    private static readonly string[] FallbackKinds =
+    [
+        "leader killed",
+        "slow disk",
+        "leader paused",
+        "graceful stop",
+        "wall clock jump",
+        "leader without power",
+    ];
+
+    private static readonly TimeSpan FallbackWindow = TimeSpan.FromSeconds(18);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(70);
+    private static readonly TimeSpan PostFaultWindow = TimeSpan.FromSeconds(2);
+
+    private readonly SeededRandom _random = world.CreateRandom("faults");
+    private readonly List<Action> _healActions = [];
+    private readonly Dictionary<MemberId, (Instant From, Instant To)> _faultyLeaders = [];
+    private readonly Dictionary<string, long> _countsByKind = [];
+    private Instant _endsAt;
+
+    /// <summary>How often each kind happened.</summary>
+    public IReadOnlyDictionary<string, long> CountsByKind => _countsByKind;
+
+    /// <summary>The member on which the newest fault is; clients prefer it.</summary>
+    public MemberId? CurrentTarget { get; private set; }
+
+    /// <summary>Whether no new fault comes any more.</summary>
+    public bool HasEnded => world.Events.Now >= _endsAt;
+
+    /// <summary>
+    /// Plans the faults from one instant to another: at least a dozen, a crash of the leader among them.
+    /// </summary>
+    public void Schedule(Instant from, Instant until)
+    {
+        _endsAt = until;
+        var meanIntervalMs = _random.NextInRange(400, (long)(until - from).TotalMilliseconds / 14);
+        var planned = 0;
+        for (
+            var time = from;
+            time < until;
+            time += _random.NextInRange(TimeSpan.Zero, TimeSpan.FromMilliseconds(2 * meanIntervalMs))
+        )
+        {
+            world.Events.ScheduleAt(time, InjectRandomFault);
+            planned++;
+        }
+
+        for (; planned < MinFaults; planned++)
+        {
+            world.Events.ScheduleAt(from + _random.NextInRange(TimeSpan.Zero, until - from), InjectRandomFault);
+        }
+
+        for (var index = 0; index < 2 * FallbackKinds.Length; index++)
+        {
+            var kind = FaultKind.FromName(FallbackKinds[index % FallbackKinds.Length]);
+            world.Events.ScheduleAt(
+                until + ((index * FallbackWindow / (2 * FallbackKinds.Length)) - FallbackWindow),
+                () => InjectIfBelowMinimum(kind)
+            );
+        }
+
+        var crash = FaultKind.FromName(_random.NextBool(0.5) ? "leader killed" : "leader without power");
+        world.Events.ScheduleAt(from + _random.NextInRange(TimeSpan.Zero, (until - from) / 2), () =>
+            InjectWithRetries(crash, int.MaxValue)
+        );
+    }
+
+    /// <summary>Whether a pause, a cut or a drift is on a member that led when it began.</summary>
+    public bool IsFaultyLeader(MemberId member) =>
+        _faultyLeaders.TryGetValue(member, out var interval)
+        && world.Events.Now >= interval.From
+        && world.Events.Now < interval.To;
+
+    /// <summary>Whether such a fault ended a short while ago.</summary>
+    public bool WasFaultyLeader(MemberId member) =>
+        _faultyLeaders.TryGetValue(member, out var interval)
+        && world.Events.Now >= interval.To
+        && world.Events.Now < interval.To + PostFaultWindow;
+
+    /// <summary>A fault is on a member.</summary>
+    public void SetTarget(MemberId member, bool isLeader)
+    {
+        CurrentTarget = member;
+        if (isLeader)
+        {
+            _faultyLeaders[member] = (world.Events.Now, Instant.DistantFuture);
+        }
+    }
+
+    /// <summary>A fault of a kind has happened.</summary>
+    public void RecordFault(FaultKind kind)
+    {
+        _countsByKind[kind.Name] = _countsByKind.GetValueOrDefault(kind.Name) + 1;
+        world.Trace.WriteLine($"FAULT {kind.Name}");
+    }
+
+    /// <summary>Ends all faults that are on, and makes everything as it should be.</summary>
+    public void HealAll()
+    {
+        foreach (var heal in _healActions.ToArray())
+        {
+            heal();
+        }
+
+        foreach (var member in _faultyLeaders.Keys.ToArray())
+        {
+            EndLeaderFaultInterval(member);
+        }
+
+        CurrentTarget = null;
+        world.Network.Heal();
+        foreach (var host in world.Hosts)
+        {
+            host.ClearFaults();
+        }
+    }
+
+    private void InjectIfBelowMinimum(FaultKind kind)
+    {
+        if (_countsByKind.Values.Sum() < MinFaults || _countsByKind.Count < MinFaultKinds)
+        {
+            InjectWithRetries(kind, MaxAttempts);
+        }
+    }
+
+    /// <summary>
+    /// Tries a kind for a while, and another one when it does not come to it: some need more members than there are.
+    /// </summary>
+    private void InjectRandomFault() => InjectWithRetries(world.Profile.Theme.PickKind(_random), MaxAttempts);
+
+    private void InjectWithRetries(FaultKind kind, int remainingAttempts)
+    {
+        if (HasEnded)
+        {
+            return;
+        }
+
+        var previousTarget = CurrentTarget;
+        CurrentTarget = null;
+        if (kind.Inject(new FaultContext(world, _random, kind)) is { } heal)
+        {
+            ScheduleHeal(kind, heal);
+        }
+        else
+        {
+            CurrentTarget = previousTarget;
+            world.Events.ScheduleAfter(
+                RetryDelay,
+                remainingAttempts > 0 ? () => InjectWithRetries(kind, remainingAttempts - 1) : InjectRandomFault
+            );
+        }
+    }
+
+    private void ScheduleHeal(FaultKind kind, Action heal)
+    {
+        var target = CurrentTarget;
+        var isHealed = false;
+        void HealOnce()
+        {
+            if (!isHealed)
+            {
+                isHealed = true;
+                _healActions.Remove(HealOnce);
+                world.Trace.WriteLine($"END {kind.Name}");
+                heal();
+                EndLeaderFaultInterval(target);
+            }
+        }
+
+        _healActions.Add(HealOnce);
+        world.Events.ScheduleAfter(
+            _random.NextInRange(
+                TimeSpan.FromMilliseconds(20),
+                TimeSpan.FromMilliseconds(_random.NextBool(0.5) ? 700 : 5000)
+            ),
+            HealOnce
+        );
+    }
+
+    private void EndLeaderFaultInterval(MemberId? member)
+    {
+        if (
+            member is { } id
+            && _faultyLeaders.TryGetValue(id, out var interval)
+            && interval.To == Instant.DistantFuture
+        )
+        {
+            _faultyLeaders[id] = (interval.From, world.Events.Now);
+        }
+    }
+}

@@ -1,0 +1,266 @@
+using Ordo.Primitives;
+using Ordo.Replication;
+using Ordo.StateMachine;
+using Ordo.Storage;
+
+namespace Ordo.Simulation;
+
+/// <summary>
+/// Members that lose their disks for good or are taken out, and an operator who brings them back; and disks that lose a
+/// byte, where nobody does.
+/// </summary>
+/// <remarks>They are planned apart from the other faults, so that seeds without them stay what they were.</remarks>
+internal sealed class MembershipFaults(SimulationWorld world)
+{
+    public static IReadOnlyList<FaultKind> Kinds { get; } =
+    [
+        new("disk replaced", context => Inject(context, ReplaceDisk)),
+        new("lost disk found again", context => Inject(context, RemountReplacedDisk)),
+        new("member removed and added", context => Inject(context, RemoveAndReAdd)),
+        new("bit rot while running", context => Inject(context, InjectBitRot)),
+        new("bit rot at rest", context => Inject(context, InjectBitRotWhileStopped)),
+    ];
+
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(150);
+
+    private readonly SeededRandom _random = world.CreateRandom("member faults");
+
+    /// <summary>How many members are not yet what they are to be.</summary>
+    public int InProgress { get; private set; }
+
+    public void Schedule(Instant from, Instant until)
+    {
+        for (
+            var time = from;
+            time < until;
+            time += _random.NextInRange(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(12))
+        )
+        {
+            world.Events.ScheduleAt(time, () =>
+            {
+                var kind = Kinds[_random.Next(Kinds.Count)];
+                kind.Inject(new FaultContext(world, _random, kind));
+            });
+        }
+    }
+
+    private static Action? Inject(FaultContext context, Action<FaultContext, SimulatedHost> inject)
+    {
+        // Whoever has lost a disk needs the others: a second one lost at once may be one too many.
+        var hosts = context.World.Hosts;
+        if (
+            hosts.Count < 3
+            || context.World.MembershipFaults.InProgress > 0
+            || hosts.Any(host => host.HasSwappedDirectory || host.LosesPowerOnDiskError || host.RunningProcess is null)
+            || context.LeaderOrRandomHost is not { } host
+        )
+        {
+            return null;
+        }
+
+        context.World.MembershipFaults.InProgress++;
+        context.SetTarget(host);
+        inject(context, host);
+        context.RecordFault();
+        return FaultContext.NothingToHeal;
+    }
+
+    private static void ReplaceDisk(FaultContext context, SimulatedHost host)
+    {
+        host.ReplaceDisk();
+        host.StartAfter(context.PickDuration(5, 3000));
+        RejoinAsVoter(context, host);
+    }
+
+    /// <summary>
+    /// The cluster goes on with another directory, and then the old one is there again: it must take no part.
+    /// </summary>
+    private static void RemountReplacedDisk(FaultContext context, SimulatedHost host)
+    {
+        var (oldDisk, directoryId) = (host.Disk, host.Process!.Bootstrap.Identity.DirectoryId);
+        host.ReplaceDisk();
+        RequestChangeUntilDone(
+            context,
+            () =>
+                FindReconfigurableLeader(context) is not { } leader ? null
+                : leader.Configuration.FindByDirectoryId(directoryId) is null
+                    ? (null, IsRemovedFromAllPeers(context, host, directoryId))
+                : (new MembershipChange.Replace(host.Id.Value), false),
+            () =>
+            {
+                host.SwapDirectory(oldDisk);
+                host.Start();
+                context.World.Events.ScheduleAfter(context.PickDuration(100, 3000), () =>
+                {
+                    host.ReplaceDisk();
+                    host.Start();
+                    RejoinAsVoter(context, host);
+                });
+            }
+        );
+    }
+
+    /// <summary>
+    /// Whether the others let nobody in any more who comes with that directory: a moment after the change is in force.
+    /// </summary>
+    private static bool IsRemovedFromAllPeers(FaultContext context, SimulatedHost host, Guid directoryId) =>
+        context.World.Hosts.All(other =>
+            other == host
+            || (
+                other.Process is { } process
+                && process.Bootstrap.Identity.Configuration?.FindByDirectoryId(directoryId) is null
+            )
+        );
+
+    private static void RemoveAndReAdd(FaultContext context, SimulatedHost host) =>
+        RequestChangeUntilDone(
+            context,
+            () =>
+                FindReconfigurableLeader(context) is not { } leader ? null
+                : leader.Configuration[host.Id.Value] is null ? (null, true)
+                : (new MembershipChange.Remove(host.Id.Value), false),
+            () => context.World.Events.ScheduleAfter(context.PickDuration(5, 3000), () =>
+                {
+                    host.ReplaceDisk();
+                    host.Start();
+                    RejoinAsVoter(context, host);
+                })
+        );
+
+    private static void InjectBitRotWhileStopped(FaultContext context, SimulatedHost host)
+    {
+        host.Kill();
+        InjectBitRot(context, host);
+        host.StartAfter(context.PickDuration(5, 500));
+    }
+
+    /// <summary>
+    /// A disk gives back something else than was written, and nobody but the member is there to put that right.
+    /// </summary>
+    private static void InjectBitRot(FaultContext context, SimulatedHost host)
+    {
+        var (disk, (file, offset)) = (host.Disk, PickByteToCorrupt(context, host.Disk));
+        disk.FlipBits(file, offset, (byte)context.Random.NextInRange(1, 255));
+        host.IsDiskCorrupt = true;
+        var corruptByte = disk.ReadAllBytes(file)[offset];
+        context.World.Trace.WriteLine($"M{host.Id} has lost a byte of {file} at {offset}");
+        RequestChangeUntilDone(
+            context,
+            () =>
+                FindReconfigurableLeader(context) is { } leader && host.Process is { } process
+                    ? (
+                        null,
+                        (
+                            host.Disk != disk
+                            || !disk.ListFiles().Contains(file)
+                            || disk.ReadAllBytes(file)[offset] != corruptByte
+                        )
+                            && leader.Configuration.FindByDirectoryId(process.Bootstrap.Identity.DirectoryId)
+                                is { IsVoter: true }
+                    )
+                    : null,
+            () =>
+            {
+                host.IsDiskCorrupt = false;
+                context.World.MembershipFaults.InProgress--;
+            }
+        );
+    }
+
+    /// <summary>
+    /// Any byte of the newest snapshot, of a segment's head, or of a record that can be told from a torn one: two
+    /// others are behind it.
+    /// </summary>
+    private static (string File, long Offset) PickByteToCorrupt(FaultContext context, MemoryDisk disk)
+    {
+        var log = LogDump.Read(disk).ToList();
+        var records = log.OfType<RecordItem>().SkipLast(2).ToList();
+        var snapshot = disk.ListFiles().LastOrDefault(name => name.EndsWith(".snap", StringComparison.Ordinal));
+        if (snapshot is not null && context.Random.NextBool(0.3))
+        {
+            return (snapshot, context.Random.Next(disk.ReadAllBytes(snapshot).Length));
+        }
+
+        if (records.Count == 0 || context.Random.NextBool(0.1))
+        {
+            return (log[0].FileName, context.Random.Next(64));
+        }
+
+        var record = records[context.Random.Next(records.Count)];
+        return (record.FileName, record.Offset + context.Random.Next(32 + record.Payload.Length));
+    }
+
+    /// <summary>Until the member votes with the directory that it has.</summary>
+    private static void RejoinAsVoter(FaultContext context, SimulatedHost host)
+    {
+        var asLearner = context.Random.NextBool(0.3);
+        RequestChangeUntilDone(
+            context,
+            () =>
+                FindReconfigurableLeader(context) is not { } leader || host.Process is not { } process
+                    ? null
+                    : GetNextRejoinStep(leader, host, process, asLearner),
+            () => context.World.MembershipFaults.InProgress--
+        );
+    }
+
+    private static (MembershipChange? Change, bool IsDone)? GetNextRejoinStep(
+        Member leader,
+        SimulatedHost host,
+        MemberProcess process,
+        bool asLearner
+    ) =>
+        leader.Configuration[host.Id.Value] switch
+        {
+            null => (new MembershipChange.Add(process.BeginHandshake(MemberId.None), asLearner), false),
+            { IsWaitingToJoin: true } => null,
+            { } entry when entry.DirectoryId != process.Bootstrap.Identity.DirectoryId => (
+                new MembershipChange.Replace(host.Id.Value),
+                false
+            ),
+            { ShouldBeVoter: false } => (new MembershipChange.Promote(host.Id.Value), false),
+            { } entry => (null, entry.IsVoter),
+        };
+
+    /// <summary>The leader, when its program knows of such changes.</summary>
+    private static Member? FindReconfigurableLeader(FaultContext context) =>
+        context.Leader is { SupportedFeatureLevel: >= FeatureLevel.MembershipChanges } leader
+            ? leader.RunningProcess?.Member
+            : null;
+
+    /// <summary>
+    /// An operator asks the leader for a change, and again until it has come about, whatever happens meanwhile.
+    /// </summary>
+    /// <param name="getNextStep">
+    /// What to ask for, and whether it is done; null when nobody can say, or all there is to do is to wait.
+    /// </param>
+    private static void RequestChangeUntilDone(
+        FaultContext context,
+        Func<(MembershipChange? Change, bool IsDone)?> getNextStep,
+        Action onDone
+    ) => context.World.Events.ScheduleAfter(context.Random.NextInRange(TimeSpan.Zero, 2 * PollInterval), () =>
+        {
+            var step = getNextStep();
+            if (step is { IsDone: true })
+            {
+                onDone();
+                return;
+            }
+
+            if (step is { Change: { } change })
+            {
+                context.Leader!.RunningProcess!.Post(
+                    new MembershipChangeInput(new TracingCallback(context.World, change), change, Principal.System)
+                );
+            }
+
+            RequestChangeUntilDone(context, getNextStep, onDone);
+        });
+
+    private sealed class TracingCallback(SimulationWorld world, MembershipChange change) : ICommandCallback
+    {
+        public void OnCompleted(in CommandResult result) => world.Trace.WriteLine($"OPERATOR {change} is in force");
+
+        public void OnFailed(in Failure failure) => world.Trace.WriteLine($"OPERATOR {change}: {failure.Reason}");
+    }
+}

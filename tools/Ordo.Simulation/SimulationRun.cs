@@ -1,0 +1,74 @@
+using Ordo.Primitives;
+
+namespace Ordo.Simulation;
+
+/// <summary>How the run of one seed ended, and what happened in it.</summary>
+internal sealed class SimulationRun
+{
+    private SimulationRun(SimulationWorld world, ulong seed, InvariantViolationException? violation)
+    {
+        Seed = seed;
+        Violation = violation;
+        Counters = world.Counters;
+        FaultCounts = world.Faults.CountsByKind;
+        SimulatedTime = world.Events.Now - default(Instant);
+        EventCount = world.Events.ExecutedCount;
+        ProfileSummary = $"{world.Profile.MemberCount} members, {world.Profile.Theme.Name}";
+    }
+
+    public ulong Seed { get; }
+
+    /// <summary>The promise that was broken; null when all were kept.</summary>
+    public InvariantViolationException? Violation { get; }
+
+    public SimulationCounters Counters { get; }
+
+    public IReadOnlyDictionary<string, long> FaultCounts { get; }
+
+    /// <summary>How much time passed in the world.</summary>
+    public TimeSpan SimulatedTime { get; }
+
+    /// <summary>How many events ran: equal for equal runs.</summary>
+    public long EventCount { get; }
+
+    /// <summary>The character of the seed, in a few words.</summary>
+    public string ProfileSummary { get; }
+
+    /// <summary>Where and why it failed, in one line.</summary>
+    public string FailureMessage =>
+        $"seed {Seed} ({ProfileSummary}) at {SimulatedTime.TotalSeconds:F6} s, event {EventCount}: {Violation!.Message}";
+
+    /// <summary>
+    /// Runs a seed. The theme of its faults may be given; then seed and theme together say everything.
+    /// </summary>
+    public static SimulationRun Run(ulong seed, string? theme = null, TextWriter? trace = null)
+    {
+        var world = new SimulationWorld(seed, theme, trace);
+        var violation = InvariantViolationException.Capture(world.Run) ?? CheckMinimumCoverage(world);
+        if (violation is not null)
+        {
+            trace?.WriteLine(violation);
+        }
+
+        return new SimulationRun(world, seed, violation);
+    }
+
+    /// <summary>What PROMISES ask of each seed; a run that does less shows nothing.</summary>
+    private static InvariantViolationException? CheckMinimumCoverage(SimulationWorld world)
+    {
+        var faults = world.Faults.CountsByKind;
+        var isSufficient =
+            world.Events.Now >= new Instant(60_000_000)
+            && world.Counters.Operations >= SimulationWorld.MinOperations
+            && faults.Values.Sum() >= 8
+            && faults.Count >= 4
+            && faults.Keys.Any(name => name is "leader killed" or "leader without power" or "new leaders crash")
+            && world.Counters.ProcessStarts > world.Members.Count;
+        return isSufficient
+            ? null
+            : new InvariantViolationException(
+                "TooTame",
+                $"{world.Counters.Operations} operations, {faults.Values.Sum()} faults of {faults.Count} kinds"
+            );
+    }
+}

@@ -1,0 +1,25 @@
+using Ordo.Primitives;
+using Ordo.Replication;
+using Ordo.StateMachine;
+
+namespace Ordo.Simulation;
+
+/// <summary>A backup file in memory.</summary>
+internal sealed class InMemoryBackup
+{
+    private readonly byte[] _bytes;
+
+    public InMemoryBackup(OrdoState state)
+    {
+        var writer = new ByteWriter();
+        BackupFile.Write(Guid.Empty, state.CreateSnapshot(), writer.WriteBytes);
+        _bytes = writer.ToArray();
+    }
+
+    /// <summary>Returns a new copy of the state.</summary>
+    public OrdoState Load()
+    {
+        using var file = new MemoryStream(_bytes);
+        return BackupFile.Read(file).State;
+    }
+}

@@ -1,0 +1,218 @@
+using Ordo.Primitives;
+using Ordo.Raft;
+using Ordo.Replication;
+using Ordo.StateMachine;
+
+namespace Ordo.Simulation;
+
+/// <summary>
+/// Looks at the members from outside, after each turn and at each flush, and tells the checkers and the faults what
+/// there is to see.
+/// </summary>
+internal sealed class ClusterObserver(SimulationWorld world)
+{
+    private readonly InvariantCheckers _checkers = world.Checkers;
+    private readonly Dictionary<MemberId, ObservedMember> _observedMembers = [];
+
+    private sealed class ObservedMember
+    {
+        public LogIndex AppliedIndex { get; set; }
+
+        public RaftRole Role { get; set; }
+
+        public Membership? Membership { get; set; }
+
+        /// <summary>The member leads and has delivered nothing in its term.</summary>
+        public bool IsNewLeader { get; set; }
+    }
+
+    /// <summary>Raised when a member has become leader.</summary>
+    public Action<MemberProcess>? BecameLeader { get; set; }
+
+    /// <summary>Raised when a member has told a candidate that it votes for it.</summary>
+    public Action<MemberProcess, MemberId>? VoteGranted { get; set; }
+
+    /// <summary>
+    /// Raised when a leader delivers something for the first time in its term, before it has told anybody.
+    /// </summary>
+    public Action<MemberProcess>? FirstEntryAppliedAsLeader { get; set; }
+
+    /// <summary>Raised when a record is written and not flushed yet.</summary>
+    public Action<MemberProcess>? FlushStarting { get; set; }
+
+    /// <summary>Raised when a snapshot of the leader is durable and not yet told to the member.</summary>
+    public Action<MemberProcess>? SnapshotInstalled { get; set; }
+
+    /// <summary>
+    /// Raised when a message is on its way, with the instant at which it arrives; without one when it is lost.
+    /// </summary>
+    public Action<NetworkLink, PeerMessage, Instant?>? MessageSent { get; set; }
+
+    /// <summary>Raised when a client knows how its command ended.</summary>
+    public Action<CommandAttempt, AttemptOutcome, CommandResult>? CommandCompleted { get; set; }
+
+    /// <summary>A member's directory counts as the cluster's.</summary>
+    public void OnBootstrapped(MemberProcess process)
+    {
+        if (process.Host is { HasSwappedDirectory: true, IsRolledBack: false })
+        {
+            throw new InvariantViolationException(
+                "EmptiedDirectory",
+                $"M{process.Id} takes part with a directory that was emptied"
+            );
+        }
+    }
+
+    /// <summary>Messages can go from one member to another: neither may have an older copy of its directory.</summary>
+    public static void OnConnected(MemberProcess from, MemberProcess to)
+    {
+        if (from.Host.IsRolledBack || to.Host.IsRolledBack)
+        {
+            throw new InvariantViolationException(
+                "OldCopy",
+                $"M{from.Id} takes part with M{to.Id}, and one of them has an older copy of its directory"
+            );
+        }
+    }
+
+    /// <summary>A member has read its disk.</summary>
+    public void OnRecovered(MemberProcess process, RecoveredState recovered)
+    {
+        if (process.Host.IsRolledBack)
+        {
+            return; // It has forgotten things, and says nothing to anybody.
+        }
+
+        var raft = recovered.RaftState;
+        world.Counters.RestartsFromSnapshot += raft.SnapshotIndex.Value > 0 ? 1 : 0;
+        _observedMembers[process.Id] = new ObservedMember { AppliedIndex = raft.SnapshotIndex };
+        _checkers.Durability.OnRecovered(
+            process.IdWithGeneration,
+            raft.SnapshotIndex,
+            raft.Entries.Span,
+            _checkers.StateMachineSafety
+        );
+        _checkers.StateConsistency.CheckHash(process.Id, recovered.State.Position, recovered.State.Hash);
+    }
+
+    /// <summary>A process is gone.</summary>
+    public void OnProcessEnded(MemberProcess process) => _observedMembers.Remove(process.Id);
+
+    /// <summary>A record is written, its flush runs.</summary>
+    public void OnFlushStarting(MemberProcess process) => FlushStarting?.Invoke(process);
+
+    /// <summary>A record is flushed.</summary>
+    public void OnFlushed(MemberProcess process, PersistBatch batch)
+    {
+        if (!process.Host.IsRolledBack)
+        {
+            _checkers.Durability.OnFlushed(process.IdWithGeneration, batch.PrevLogIndex, batch.Entries.Span);
+        }
+    }
+
+    /// <summary>A snapshot of the leader is durable.</summary>
+    public void OnSnapshotInstalled(MemberProcess process, LogIndex index)
+    {
+        _checkers.Durability.OnSnapshotInstalled(process.IdWithGeneration, index);
+        SnapshotInstalled?.Invoke(process);
+    }
+
+    /// <summary>A member has taken a turn, and nothing of what it wants is done yet.</summary>
+    public void OnStepCompleted(MemberProcess process, Member member, MemberEffects effects)
+    {
+        if (process.Host.IsRolledBack)
+        {
+            return;
+        }
+
+        var observed = _observedMembers[process.Id];
+        ObserveRole(process, member, observed);
+        if (observed.Membership != member.Raft.Membership)
+        {
+            observed.Membership = member.Raft.Membership;
+            _checkers.MembershipChanges.OnMembershipObserved(observed.Membership);
+        }
+
+        ObserveLog(process.Id, effects.RecordToPersist?.Batch);
+        ObserveAppliedEntries(process, member, observed);
+        _checkers.StateConsistency.CheckHash(process.Id, member.State.Position, member.State.Hash);
+        ObserveVotes(process, effects);
+    }
+
+    private void ObserveRole(MemberProcess process, Member member, ObservedMember observed)
+    {
+        var raft = member.Raft;
+        if (raft.Role == observed.Role)
+        {
+            return;
+        }
+
+        world.Trace.WriteLine($"M{process.Id} is {raft.Role} in term {raft.Term}");
+        observed.Role = raft.Role;
+        observed.IsNewLeader = raft.Role == RaftRole.Leader;
+        if (raft.Role == RaftRole.Leader)
+        {
+            world.Counters.LeadersElected++;
+            _checkers.ElectionSafety.OnBecameLeader(raft.Term, process.IdWithGeneration, member.Incarnation);
+            _checkers.StateMachineSafety.OnBecameLeader(process.Id, raft.Term, raft.BaseIndex, raft.TermAt);
+            BecameLeader?.Invoke(process);
+        }
+    }
+
+    private void ObserveLog(MemberId member, PersistBatch? batch)
+    {
+        if (batch is null)
+        {
+            return;
+        }
+
+        var previousTerm = batch.PrevLogTerm;
+        foreach (ref readonly var entry in batch.Entries.Span)
+        {
+            _checkers.LogMatching.OnEntryAppended(member, entry, previousTerm);
+            previousTerm = entry.Term;
+        }
+    }
+
+    /// <summary>
+    /// What was delivered lies between what was applied before and now; an installed snapshot covers what the log no
+    /// longer holds.
+    /// </summary>
+    private void ObserveAppliedEntries(MemberProcess process, Member member, ObservedMember observed)
+    {
+        var raft = member.Raft;
+        if (member.AppliedIndex > observed.AppliedIndex && observed.IsNewLeader)
+        {
+            observed.IsNewLeader = false;
+            FirstEntryAppliedAsLeader?.Invoke(process);
+        }
+
+        for (
+            var index = LogIndex.Max(observed.AppliedIndex, raft.BaseIndex) + 1;
+            index <= member.AppliedIndex;
+            index += 1
+        )
+        {
+            _checkers.OnEntryApplied(process.Id, raft.EntryAt(index), world.Events.Now);
+        }
+
+        observed.AppliedIndex = member.AppliedIndex;
+    }
+
+    private void ObserveVotes(MemberProcess process, MemberEffects effects)
+    {
+        foreach (var (to, message) in effects.Messages)
+        {
+            switch (message)
+            {
+                case VoteReply { Granted: true } vote:
+                    _checkers.ElectionSafety.OnVoted(vote.Term, process.IdWithGeneration, to);
+                    VoteGranted?.Invoke(process, to);
+                    break;
+                case VoteRequest request:
+                    _checkers.ElectionSafety.OnVoted(request.Term, process.IdWithGeneration, process.IdWithGeneration);
+                    break;
+            }
+        }
+    }
+}

@@ -1,0 +1,279 @@
+using System.Buffers;
+using Ordo.Primitives;
+using Ordo.Replication;
+using Ordo.Replication.Wire;
+
+namespace Ordo.Simulation;
+
+/// <summary>
+/// The way from one member to another, as <c>PeerLink</c> and <c>PeerConnectionHandler</c> make it: one side dials,
+/// greets, and sends on the connection; it dials again when that ends. Messages travel as the bytes of the peer wire.
+/// </summary>
+internal sealed class NetworkLink(SimulationWorld world, SimulatedNetwork network, MemberId from, MemberId to)
+{
+    private static readonly TimeSpan InitialRedialDelay = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan MaxRedialDelay = TimeSpan.FromMilliseconds(500);
+
+    private readonly SeededRandom _random = world.CreateRandom($"link {from} {to}");
+    private readonly ByteWriter _writer = new();
+    private readonly List<Action> _bufferedDeliveries = [];
+    private Connection? _connection;
+    private bool _buffersMessages;
+
+    /// <summary>The member that dials and sends.</summary>
+    public MemberId From { get; } = from;
+
+    /// <summary>The member that is dialed.</summary>
+    public MemberId To { get; } = to;
+
+    /// <summary>Whether nothing gets through.</summary>
+    public bool IsCut { get; private set; }
+
+    private sealed class Connection(MemberProcess dialer, MemberProcess acceptor)
+    {
+        public MemberProcess Dialer { get; } = dialer;
+
+        public MemberProcess Acceptor { get; } = acceptor;
+
+        public bool IsClosed { get; set; }
+
+        public Instant LastArrival { get; set; }
+    }
+
+    /// <summary>
+    /// Lets nothing through from now on; what is sent meanwhile is lost, or held back until the link heals.
+    /// </summary>
+    public void Cut(bool buffersMessages)
+    {
+        IsCut = true;
+        _buffersMessages = buffersMessages;
+    }
+
+    /// <summary>Lets everything through again.</summary>
+    public void Heal()
+    {
+        IsCut = false;
+        foreach (var delivery in _bufferedDeliveries)
+        {
+            world.Events.ScheduleAfter(PickDelay(), delivery);
+        }
+
+        _bufferedDeliveries.Clear();
+    }
+
+    /// <summary>Dials, and again after a while as long as it fails.</summary>
+    public void Dial(MemberProcess dialer) => Dial(dialer, InitialRedialDelay);
+
+    /// <summary>
+    /// Breaks the connection, as a firewall or a switch does: both ends notice, what was under way is lost.
+    /// </summary>
+    public void Reset()
+    {
+        if (_connection is { } connection)
+        {
+            Close(connection);
+            world.Events.ScheduleAfter(PickDelay(), () => Redial(connection.Dialer, InitialRedialDelay));
+            NotifyDisconnected(connection);
+        }
+    }
+
+    /// <summary>Breaks the connection when its two ends may not talk to each other any more.</summary>
+    public void ResetUnless(Func<MemberProcess, MemberProcess, bool> isAllowed)
+    {
+        if (_connection is { } connection && !isAllowed(connection.Dialer, connection.Acceptor))
+        {
+            Reset();
+        }
+    }
+
+    /// <summary>
+    /// One end of the connection has ended; the other learns of it, if anybody tells and the network lets it through.
+    /// </summary>
+    public void OnProcessEnded(MemberProcess process, bool closesConnections)
+    {
+        if (_connection is not { } connection || (connection.Dialer != process && connection.Acceptor != process))
+        {
+            return;
+        }
+
+        if (connection.Dialer == process)
+        {
+            _connection = null; // What it sent before its end may still arrive.
+            if (closesConnections && !IsCut)
+            {
+                world.Events.ScheduleAfter(PickDelay(), () => NotifyDisconnected(connection));
+            }
+        }
+        else if (closesConnections && network.CanCommunicate(From, To))
+        {
+            Close(connection);
+            world.Events.ScheduleAfter(PickDelay(), () => Redial(connection.Dialer, InitialRedialDelay));
+        }
+    }
+
+    /// <summary>Sends one message, if there is a connection.</summary>
+    /// <param name="to">Whom it is for: an earlier or later life of whoever is there gets nothing of it.</param>
+    public void Send(MemberProcess sender, MemberId to, PeerMessage message)
+    {
+        if (
+            _connection is not { } connection
+            || connection.Dialer != sender
+            || connection.Acceptor.IdWithGeneration != to
+        )
+        {
+            return;
+        }
+
+        _writer.Clear();
+        FrameCodec.Write(_writer, message);
+        var frame = _writer.ToArray();
+        world.Counters.MessagesSent++;
+        var profile = network.Profile;
+        if (_random.NextBool(profile.LossChance))
+        {
+            world.Counters.MessagesLost++;
+            world.Observer.MessageSent?.Invoke(this, message, null);
+            return;
+        }
+
+        if (_random.NextBool(profile.DuplicateChance))
+        {
+            world.Counters.MessagesDuplicated++;
+            Transmit(connection, message, frame, profile);
+        }
+
+        Transmit(connection, message, frame, profile);
+    }
+
+    private void Transmit(Connection connection, PeerMessage message, byte[] frame, NetworkProfile profile)
+    {
+        if (IsCut)
+        {
+            world.Counters.MessagesLost += _buffersMessages ? 0 : 1;
+            world.Observer.MessageSent?.Invoke(this, message, null);
+            if (_buffersMessages)
+            {
+                _bufferedDeliveries.Add(() => Deliver(connection, frame));
+            }
+
+            return;
+        }
+
+        var arrival = world.Events.Now + profile.PickDelay(_random);
+        if (profile.PreservesOrder && arrival < connection.LastArrival)
+        {
+            arrival = connection.LastArrival;
+        }
+
+        world.Counters.MessagesReordered += arrival < connection.LastArrival ? 1 : 0;
+        connection.LastArrival = arrival < connection.LastArrival ? connection.LastArrival : arrival;
+        world.Observer.MessageSent?.Invoke(this, message, arrival);
+        world.Events.ScheduleAt(arrival, () => Deliver(connection, frame));
+    }
+
+    private void Deliver(Connection connection, byte[] frame)
+    {
+        if (connection.IsClosed || connection.Acceptor.HasEnded)
+        {
+            return;
+        }
+
+        if (IsCut)
+        {
+            if (_buffersMessages)
+            {
+                _bufferedDeliveries.Add(() => Deliver(connection, frame));
+            }
+
+            return;
+        }
+
+        var received = new ReadOnlySequence<byte>(frame);
+        if (
+            FrameCodec.TryRead(ref received, out var payload) != FrameReadStatus.Complete
+            || !received.IsEmpty
+            || MessageCodec.TryRead(payload) is not { } message
+        )
+        {
+            throw new InvariantViolationException("Codec", $"a message from {From} to {To} cannot be read");
+        }
+
+        world.Trace.WriteLine($"M{To} <- M{From} {message}");
+        connection.Acceptor.Post(new PeerMessageInput(connection.Dialer.IdWithGeneration, message));
+    }
+
+    private void Dial(MemberProcess dialer, TimeSpan redialDelay)
+    {
+        world.Events.ScheduleAfter(PickDelay() + PickDelay(), () =>
+        {
+            if (dialer.HasEnded || _connection is { IsClosed: false })
+            {
+                return;
+            }
+
+            if (
+                network.CanCommunicate(From, To)
+                && world.GetHost(To).Process is { CanHandshake: true } acceptor
+                && TryHandshake(dialer, acceptor)
+            )
+            {
+                _connection = new Connection(dialer, acceptor);
+                world.Trace.WriteLine($"M{From} is connected to M{To}");
+                ClusterObserver.OnConnected(dialer, acceptor);
+                dialer.Post(new PeerConnectedInput(acceptor.IdWithGeneration));
+                return;
+            }
+
+            var nextDelay = redialDelay * 2 > MaxRedialDelay ? MaxRedialDelay : redialDelay * 2;
+            world.Events.ScheduleAfter(redialDelay, () => Redial(dialer, nextDelay));
+        });
+    }
+
+    private void Redial(MemberProcess dialer, TimeSpan redialDelay)
+    {
+        if (!dialer.HasEnded && _connection is null or { IsClosed: true })
+        {
+            Dial(dialer, redialDelay);
+        }
+    }
+
+    /// <summary>
+    /// Exchanges greetings, as bytes, and lets both sides judge: a directory that is not the cluster's stays outside
+    /// (PROMISES 9).
+    /// </summary>
+    private bool TryHandshake(MemberProcess dialer, MemberProcess acceptor)
+    {
+        var acceptorRejection = acceptor.HandleHandshake(RoundTripThroughCodec(dialer.BeginHandshake(To)));
+        var dialerRejection = dialer.HandleHandshake(RoundTripThroughCodec(acceptor.BeginHandshake(From)));
+        return acceptorRejection is null && dialerRejection is null && !dialer.HasEnded && !acceptor.HasEnded;
+    }
+
+    private Handshake RoundTripThroughCodec(Handshake handshake)
+    {
+        _writer.Clear();
+        HandshakeCodec.Write(_writer, handshake);
+        var received = new ReadOnlySequence<byte>(_writer.ToArray());
+        FrameCodec.TryRead(ref received, out var payload);
+        return HandshakeCodec.Read(payload).Handshake
+            ?? throw new InvariantViolationException("Codec", $"the greeting of {handshake.From} cannot be read");
+    }
+
+    private void Close(Connection connection)
+    {
+        connection.IsClosed = true;
+        _connection = null;
+    }
+
+    /// <summary>
+    /// The accepting side hears that the connection is closed, unless a newer one has taken its place.
+    /// </summary>
+    private void NotifyDisconnected(Connection connection)
+    {
+        if (!connection.Acceptor.HasEnded && _connection is null)
+        {
+            connection.Acceptor.Post(new PeerDisconnectedInput(connection.Dialer.IdWithGeneration));
+        }
+    }
+
+    private TimeSpan PickDelay() => network.Profile.PickDelay(_random);
+}

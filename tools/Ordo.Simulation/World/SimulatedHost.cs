@@ -1,0 +1,266 @@
+using Ordo.Primitives;
+using Ordo.Replication;
+using Ordo.StateMachine;
+using Ordo.Storage;
+
+namespace Ordo.Simulation;
+
+/// <summary>
+/// One computer with its disk and its clocks, and whoever restarts the member on it. It outlives the member's
+/// processes.
+/// </summary>
+internal sealed class SimulatedHost
+{
+    private readonly SimulationWorld _world;
+    private readonly SeededRandom _random;
+    private MemoryDisk? _originalDisk;
+    private List<Action>? _waitingForDisk;
+
+    public SimulatedHost(SimulationWorld world, MemberId id)
+    {
+        _world = world;
+        _random = world.CreateRandom($"host {id}");
+        Id = id;
+        Clock = new MemberClock(new Instant(_random.NextInRange(0, 1_000_000_000_000)));
+    }
+
+    /// <summary>The member that lives here.</summary>
+    public MemberId Id { get; }
+
+    /// <summary>The clocks of this computer.</summary>
+    public MemberClock Clock { get; }
+
+    /// <summary>The disk that is mounted now.</summary>
+    public MemoryDisk Disk { get; private set; } = new();
+
+    /// <summary>The feature level that the program on this computer knows.</summary>
+    public int SupportedFeatureLevel { get; private set; } = FeatureLevel.MaxSupported;
+
+    /// <summary>The process that runs or starts here; null while none does.</summary>
+    public MemberProcess? Process { get; private set; }
+
+    /// <summary>The process, when its member takes turns.</summary>
+    public MemberProcess? RunningProcess => Process is { Member: not null } process ? process : null;
+
+    /// <summary>How much slower the disk is than usual.</summary>
+    public int DiskLatencyFactor { get; set; } = 1;
+
+    /// <summary>Whether the disk takes no orders at the moment: what it is given waits until it does.</summary>
+    public bool IsDiskHung
+    {
+        get => _waitingForDisk is not null;
+        set
+        {
+            var waiting = _waitingForDisk;
+            _waitingForDisk = value ? waiting ?? [] : null;
+            if (!value)
+            {
+                waiting?.ForEach(action => _world.Events.ScheduleAfter(TimeSpan.Zero, action));
+            }
+        }
+    }
+
+    /// <summary>
+    /// What a disk that lies will have after the next loss of power, and how far that goes: it says that it flushes,
+    /// and does not.
+    /// </summary>
+    public (MemoryDisk Disk, IncarnationRecord Newest)? LyingDiskDurableState { get; set; }
+
+    /// <summary>Whether an error of the disk was asked for, so that a member may stop because of one.</summary>
+    public bool IsDiskErrorInjected { get; set; }
+
+    /// <summary>Whether the disk stops in the middle of something as the sign that the power goes.</summary>
+    public bool LosesPowerOnDiskError { get; set; }
+
+    /// <summary>Told when that has happened.</summary>
+    public Action? OnPowerFailed { get; set; }
+
+    /// <summary>Told when the member has stopped because of an error of the disk.</summary>
+    public Action? OnDiskFailed { get; set; }
+
+    /// <summary>Whether another directory than the member's own is mounted: an empty one, or an older copy.</summary>
+    public bool HasSwappedDirectory => _originalDisk is not null;
+
+    /// <summary>
+    /// Whether the disk is not the one that the member began with: its directory joins the cluster when that says so.
+    /// </summary>
+    public bool HasReplacementDisk { get; private set; }
+
+    /// <summary>Whether that one is an older copy.</summary>
+    public bool IsRolledBack { get; private set; }
+
+    /// <summary>Whether bits of the directory were turned over, so that the member may find it damaged.</summary>
+    public bool IsDiskCorrupt { get; set; }
+
+    /// <summary>Does something that needs the disk, as soon as that takes orders.</summary>
+    public void RunWhenDiskResponds(Action action)
+    {
+        if (_waitingForDisk is null)
+        {
+            action();
+        }
+        else
+        {
+            _waitingForDisk.Add(action);
+        }
+    }
+
+    /// <summary>Starts the member's process, unless one is there.</summary>
+    public void Start()
+    {
+        if (Process is null)
+        {
+            _world.Counters.ProcessStarts++;
+            Process = new MemberProcess(_world, this);
+            Process.Start();
+        }
+    }
+
+    /// <summary>Starts the member's process after a while.</summary>
+    public void StartAfter(TimeSpan delay) => _world.Events.ScheduleAfter(delay, Start);
+
+    /// <summary>Another program is installed here: one of before, or the one that replaces it.</summary>
+    public void InstallVersion(int featureLevel)
+    {
+        _world.Trace.WriteLine($"M{Id} gets a program of feature level {featureLevel}");
+        _world.Checkers.FeatureLevels.SetSupportedLevel(Id, featureLevel);
+        SupportedFeatureLevel = featureLevel;
+        if (Process is not null)
+        {
+            Kill();
+            StartAfter(_random.NextInRange(TimeSpan.FromMilliseconds(20), TimeSpan.FromMilliseconds(800)));
+        }
+    }
+
+    /// <summary>The process is killed; what it gave to the system stays.</summary>
+    public void Kill()
+    {
+        TerminateProcess(closesConnections: true);
+        Disk.SimulateProcessKill();
+        IsDiskErrorInjected = false;
+    }
+
+    /// <summary>The power goes: what was not flushed is lost, stays or is torn.</summary>
+    public void LosePower()
+    {
+        TerminateProcess(closesConnections: false);
+        Disk.SimulatePowerLoss(_random);
+        IsDiskErrorInjected = false;
+        LosesPowerOnDiskError = false;
+    }
+
+    /// <summary>The process ends by itself, as after a failed flush; it is started again after a while.</summary>
+    public void HandleProcessExit(string reason)
+    {
+        _world.Trace.WriteLine($"M{Id} stops: {reason}");
+        Kill();
+        StartAfter(_random.NextInRange(TimeSpan.FromMilliseconds(20), TimeSpan.FromMilliseconds(800)));
+    }
+
+    /// <summary>The power goes in the middle of work on the disk, and comes back after a while.</summary>
+    public void HandlePowerFailure()
+    {
+        _world.Trace.WriteLine($"M{Id} loses power in the middle of a change of its disk");
+        OnPowerFailed?.Invoke();
+        LosePower();
+        StartAfter(_random.NextInRange(TimeSpan.FromMilliseconds(2), TimeSpan.FromMilliseconds(1500)));
+    }
+
+    /// <summary>
+    /// The member has learned that its directory is an older copy: it takes no part until somebody puts the newest one
+    /// back.
+    /// </summary>
+    public void HandleRollbackDetected()
+    {
+        if (!IsRolledBack)
+        {
+            throw new InvariantViolationException("OldCopy", $"M{Id} takes its own newest directory for an older copy");
+        }
+
+        _world.Trace.WriteLine($"M{Id} knows that its directory is an old copy");
+        _world.Counters.RollbacksDetected++;
+        Kill();
+    }
+
+    /// <summary>
+    /// The member has learned that the cluster goes on without its directory: it ends, until somebody gives it a new
+    /// one.
+    /// </summary>
+    public void HandleMemberRemoved()
+    {
+        _world.Trace.WriteLine($"M{Id} was removed");
+        Kill();
+    }
+
+    /// <summary>
+    /// The cluster awaits another directory in the place of the member's: that is set aside, and the member begins
+    /// anew.
+    /// </summary>
+    public void HandleMemberReplaced()
+    {
+        _world.Trace.WriteLine($"M{Id} begins anew");
+        ReplaceDisk();
+        StartAfter(_random.NextInRange(TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(50)));
+    }
+
+    /// <summary>
+    /// Somebody mounts another directory in the place of the member's: an older copy of it, or an empty one.
+    /// </summary>
+    public void SwapDirectory(MemoryDisk? rolledBackCopy)
+    {
+        Kill();
+        _originalDisk = Disk;
+        Disk = rolledBackCopy ?? new MemoryDisk();
+        IsRolledBack = rolledBackCopy is not null || (_world.Profile.BootstrapsByClusterName && !HasReplacementDisk); // There an empty one is known by what it lacks.
+    }
+
+    /// <summary>The member's disk is gone for good, and a new one is in its place.</summary>
+    public void ReplaceDisk()
+    {
+        Kill();
+        Disk = new MemoryDisk();
+        _originalDisk = null;
+        (HasReplacementDisk, IsRolledBack, IsDiskCorrupt) = (true, false, false);
+    }
+
+    /// <summary>The member's own directory comes back.</summary>
+    public void RestoreOriginalDirectory()
+    {
+        Kill();
+        Disk = _originalDisk ?? Disk;
+        _originalDisk = null;
+        IsRolledBack = false;
+    }
+
+    /// <summary>No fault is on this host any more, and the member runs.</summary>
+    public void ClearFaults()
+    {
+        Clock.SetDrift(_world.Events.Now, 0);
+        DiskLatencyFactor = 1;
+        IsDiskHung = false;
+        Disk.CapacityBytes = long.MaxValue;
+        Process?.Resume();
+        if (IsDiskErrorInjected)
+        {
+            Kill(); // The error that waits for its moment goes with the process.
+        }
+
+        if (HasSwappedDirectory)
+        {
+            RestoreOriginalDirectory();
+        }
+
+        Start();
+    }
+
+    private void TerminateProcess(bool closesConnections)
+    {
+        if (Process is { } process)
+        {
+            Process = null;
+            process.Terminate();
+            _world.Network.OnProcessEnded(process, closesConnections);
+            _world.Observer.OnProcessEnded(process);
+        }
+    }
+}

@@ -1,0 +1,129 @@
+using Ordo.Primitives;
+using Ordo.Raft;
+using Ordo.Replication;
+
+namespace Ordo.Simulation;
+
+/// <summary>
+/// Drives the product's <see cref="LogWorker"/> in simulated time, as <c>StorageThread</c> does on a thread.
+/// </summary>
+internal sealed class SimulatedLogWorker
+{
+    private readonly SimulationWorld _world;
+    private readonly MemberProcess _process;
+    private readonly MemberStorage _storage;
+    private readonly SeededRandom _random;
+    private readonly LogWorker _worker;
+    private bool _isBusy = true;
+    private bool _wasBlocked;
+    private bool _hadFreeSpace = true;
+    private long _lastWaitId;
+
+    public SimulatedLogWorker(SimulationWorld world, MemberProcess process, MemberStorage storage)
+    {
+        _world = world;
+        _process = process;
+        _storage = storage;
+        FlushedMetadata = storage.RecoveredState.Metadata;
+        _random = world.CreateRandom($"log {process.Id} {world.Counters.ProcessStarts}");
+        _worker = new LogWorker(storage, process.Post);
+    }
+
+    /// <summary>The notes that are on the disk.</summary>
+    public MemberMetadata FlushedMetadata { get; private set; }
+
+    /// <summary>Gives a record to be written and flushed.</summary>
+    public void Write(LogRecord record) => Enqueue(new LogJob(record, default));
+
+    /// <summary>Gives the segments up to a snapshot free.</summary>
+    public void ReleaseUpTo(LogIndex snapshotIndex) => Enqueue(new LogJob(Record: null, snapshotIndex));
+
+    /// <summary>Starts to work.</summary>
+    public void Start() => Step();
+
+    /// <summary>
+    /// The member stops as it is asked to: what was given is written, and sealed. False when the process ended of it.
+    /// </summary>
+    public bool Drain() => _process.TryRunDiskOperation(_worker.Drain);
+
+    private void Enqueue(LogJob job)
+    {
+        _worker.AddJob(job);
+        if (!_isBusy)
+        {
+            Step();
+        }
+    }
+
+    private void Step()
+    {
+        _isBusy = true;
+        var segmentsBefore = _storage.LogSegmentCount;
+        var nextAction = LogWorkerAction.Continue;
+        if (!_process.TryRunDiskOperation(() => nextAction = _worker.Step()))
+        {
+            return;
+        }
+
+        _world.Counters.SegmentsReleased += Math.Max(0, segmentsBefore - _storage.LogSegmentCount);
+        UpdateCounters();
+        switch (nextAction)
+        {
+            case LogWorkerAction.Flush:
+                _world.Observer.OnFlushStarting(_process);
+                _process.ScheduleDiskOperation(PickFlushLatency(), Flush);
+                break;
+            case LogWorkerAction.Wait:
+                WaitForWork();
+                break;
+            default:
+                _process.ScheduleDiskOperation(PickFlushLatency(), Step);
+                break;
+        }
+    }
+
+    private void Flush()
+    {
+        LogRecord? flushed = null;
+        if (!_process.TryRunDiskOperation(() => flushed = _worker.Flush()))
+        {
+            return;
+        }
+
+        _world.Counters.Flushes++;
+        FlushedMetadata = flushed!.Metadata;
+        _world.Observer.OnFlushed(_process, flushed.Batch);
+        UpdateCounters();
+
+        // Until the thread comes round to preparing for later, the next record may be there.
+        _process.ScheduleDiskOperation(_random.NextInRange(TimeSpan.Zero, PickFlushLatency()), Step);
+    }
+
+    /// <summary>Steps again after the rest, unless a job comes before.</summary>
+    private void WaitForWork()
+    {
+        _isBusy = false;
+        var waitId = ++_lastWaitId;
+        if (_worker.WaitTime != Timeout.InfiniteTimeSpan)
+        {
+            _process.Schedule(_worker.WaitTime, () =>
+            {
+                if (!_isBusy && waitId == _lastWaitId)
+                {
+                    Step();
+                }
+            });
+        }
+    }
+
+    private void UpdateCounters()
+    {
+        _world.Counters.WritesBlockedOnFullDisk += _worker.IsBlocked && !_wasBlocked ? 1 : 0;
+        _world.Counters.DiskFullEvents += _hadFreeSpace && !_storage.HasFreeSpace ? 1 : 0;
+        (_wasBlocked, _hadFreeSpace) = (_worker.IsBlocked, _storage.HasFreeSpace);
+    }
+
+    private TimeSpan PickFlushLatency() =>
+        _process.Host.DiskLatencyFactor
+        * _random.NextInRange(_world.Profile.FlushLatency.Min, _world.Profile.FlushLatency.Max);
+}

@@ -1,0 +1,88 @@
+using Ordo.Primitives;
+using Ordo.Replication;
+
+namespace Ordo.Simulation;
+
+/// <summary>All links between the members, one per direction, and the faults that can be on them.</summary>
+internal sealed class SimulatedNetwork
+{
+    private readonly Dictionary<(MemberId From, MemberId To), NetworkLink> _links = [];
+
+    public SimulatedNetwork(SimulationWorld world, IReadOnlyList<MemberId> members)
+    {
+        Profile = world.Profile.Network;
+        foreach (var from in members)
+        {
+            foreach (var to in members.Where(to => to != from))
+            {
+                _links[(from, to)] = new NetworkLink(world, this, from, to);
+            }
+        }
+    }
+
+    /// <summary>How the network behaves now.</summary>
+    public NetworkProfile Profile { get; set; }
+
+    /// <summary>The link of one direction.</summary>
+    public NetworkLink this[MemberId from, MemberId to] => _links[(from, to)];
+
+    /// <summary>All links that start at a member.</summary>
+    public IEnumerable<NetworkLink> GetLinksFrom(MemberId member) => _links.Values.Where(link => link.From == member);
+
+    /// <summary>All links that end at a member.</summary>
+    public IEnumerable<NetworkLink> GetLinksTo(MemberId member) => _links.Values.Where(link => link.To == member);
+
+    /// <summary>
+    /// A process runs: it dials its peers, and what was connected to an earlier life of it finds out.
+    /// </summary>
+    public void OnProcessStarted(MemberProcess process)
+    {
+        foreach (var link in GetLinksFrom(process.Id))
+        {
+            link.Dial(process);
+        }
+
+        foreach (var link in GetLinksTo(process.Id))
+        {
+            link.Reset();
+        }
+    }
+
+    /// <summary>A member knows of a newer roster: its connections to others end.</summary>
+    public void OnConfigurationChanged(MemberProcess process, ClusterConfiguration configuration)
+    {
+        foreach (var link in _links.Values.Where(link => link.From == process.Id || link.To == process.Id))
+        {
+            link.ResetUnless(
+                (dialer, acceptor) =>
+                    configuration.Members.Any(entry =>
+                        entry.Id == (dialer == process ? acceptor : dialer).IdWithGeneration
+                    )
+            );
+        }
+    }
+
+    /// <summary>
+    /// A process has ended. When only the process ended, its system closes the connections; when the power went, nobody
+    /// tells.
+    /// </summary>
+    public void OnProcessEnded(MemberProcess process, bool closesConnections)
+    {
+        foreach (var link in _links.Values.Where(link => link.From == process.Id || link.To == process.Id))
+        {
+            link.OnProcessEnded(process, closesConnections);
+        }
+    }
+
+    /// <summary>Whether messages get through in both directions.</summary>
+    public bool CanCommunicate(MemberId a, MemberId b) => !this[a, b].IsCut && !this[b, a].IsCut;
+
+    /// <summary>No cuts any more; what was held back arrives.</summary>
+    public void Heal()
+    {
+        foreach (var link in _links.Values)
+        {
+            link.Heal();
+        }
+    }
+}

@@ -1,0 +1,62 @@
+namespace Ordo.Simulation;
+
+/// <summary>What happened how often in a run, to show that the run meant something.</summary>
+internal sealed class SimulationCounters
+{
+    public long Steps;
+    public long Flushes;
+    public long MessagesSent;
+    public long MessagesLost;
+    public long MessagesDuplicated;
+    public long MessagesReordered;
+    public long ProcessStarts;
+    public long RestartsFromSnapshot;
+    public long Restores;
+    public long RequestsFenced;
+    public long LeadersElected;
+    public long StopsOnDiskError;
+    public long RollbacksDetected;
+    public long CorruptionsAtStartup;
+    public long CorruptionsWhileRunning;
+    public long DiskFullEvents;
+    public long WritesBlockedOnFullDisk;
+    public long SnapshotsSaved;
+    public long SnapshotSaveFailures;
+    public long SnapshotsSent;
+    public long SnapshotsInstalled;
+    public long SnapshotInstallFailures;
+    public long SegmentsReleased;
+    public long Commands;
+    public long CommandsCompleted;
+    public long CommandsUnavailable;
+    public long CommandsWithUnknownOutcome;
+    public long ResultsReplayed;
+    public long LinearizableReads;
+    public long ReadsCompleted;
+    public long LocalReads;
+    public long TopicQuotaRejections;
+    public long TopicReads;
+    public long MessagesRead;
+    public long OffsetOutOfRangeReads;
+    public long CheckpointsSaved;
+    public long CheckpointsLoaded;
+    public long NumbersArchived;
+    public long ReadsDuringLeaderFault;
+    public long ReadsAfterLeaderFault;
+
+    /// <summary>The client operations of all kinds.</summary>
+    public long Operations => Commands + LinearizableReads + LocalReads;
+
+    /// <summary>Adds what another run counted.</summary>
+    public void Add(SimulationCounters other)
+    {
+        foreach (var field in typeof(SimulationCounters).GetFields())
+        {
+            field.SetValue(this, (long)field.GetValue(this)! + (long)field.GetValue(other)!);
+        }
+    }
+
+    /// <summary>Name and number of everything counted.</summary>
+    public IEnumerable<(string Name, long Count)> GetAll() =>
+        typeof(SimulationCounters).GetFields().Select(field => (field.Name, (long)field.GetValue(this)!));
+}

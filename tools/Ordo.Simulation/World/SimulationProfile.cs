@@ -1,0 +1,199 @@
+using Ordo.Primitives;
+using Ordo.Raft;
+using Ordo.Replication;
+using Ordo.StateMachine;
+using Ordo.Storage;
+
+namespace Ordo.Simulation;
+
+/// <summary>
+/// What a seed draws once, before anything happens: the size of the cluster, the options of its members, the character
+/// of network, disk and load.
+/// </summary>
+internal sealed record SimulationProfile
+{
+    /// <summary>
+    /// A command of the simulated clients, encoded, with what the log puts around it; small, so that small segments
+    /// hold many.
+    /// </summary>
+    private const int MaxCommandBytes = 512;
+
+    /// <summary>How many members vote: 1, 3 or 5.</summary>
+    public required int MemberCount { get; init; }
+
+    /// <summary>
+    /// Whether the members form the cluster by meeting, as <c>serve --bootstrap</c> does, instead of being formed at
+    /// once.
+    /// </summary>
+    public required bool BootstrapsByHandshake { get; init; }
+
+    /// <summary>
+    /// Whether a name stands for the cluster instead, so that a majority begins and one member comes late.
+    /// </summary>
+    public required bool BootstrapsByClusterName { get; init; }
+
+    /// <summary>The size of a log segment in bytes.</summary>
+    public required int SegmentBytes { get; init; }
+
+    /// <summary>After how many delivered bytes a member takes a snapshot.</summary>
+    public required long SnapshotIntervalBytes { get; init; }
+
+    /// <summary>How many entries stay in memory behind a snapshot.</summary>
+    public required int SnapshotCatchUpEntries { get; init; }
+
+    /// <summary>The most bytes of entries in one append message; 1 sends each entry by itself.</summary>
+    public required int MaxAppendBytes { get; init; }
+
+    /// <summary>The shortest election time-out; the longest is twice that.</summary>
+    public required TimeSpan ElectionTimeout { get; init; }
+
+    /// <summary>What may be switched off of Raft's protections beyond the paper.</summary>
+    public required bool PreVote { get; init; }
+
+    /// <summary>See <see cref="PreVote"/>.</summary>
+    public required bool CheckQuorum { get; init; }
+
+    /// <summary>See <see cref="PreVote"/>.</summary>
+    public required bool UseConflictHints { get; init; }
+
+    /// <summary>Whether a closed connection of the leader starts an election at once.</summary>
+    public required bool FastElectionOnDisconnect { get; init; }
+
+    /// <summary>The network without faults.</summary>
+    public required NetworkProfile Network { get; init; }
+
+    /// <summary>How long a flush takes, without faults.</summary>
+    public required (TimeSpan Min, TimeSpan Max) FlushLatency { get; init; }
+
+    /// <summary>How many clients there are.</summary>
+    public required int ClientCount { get; init; }
+
+    /// <summary>The longest time a client waits between two requests.</summary>
+    public required TimeSpan MaxThinkTime { get; init; }
+
+    /// <summary>The most commands that wait at a member; small in some seeds, so that "busy" is answered too.</summary>
+    public required int MaxPendingCommands { get; init; }
+
+    /// <summary>The most entries delivered in one turn.</summary>
+    public required int MaxAppliedEntriesPerStep { get; init; }
+
+    /// <summary>Whether some clients use topics.</summary>
+    public required bool HasTopics { get; init; }
+
+    /// <summary>Whether the members are updated one by one while clients already ask for topics.</summary>
+    public required bool HasRollingUpgrade { get; init; }
+
+    /// <summary>
+    /// What all topics may take; little in some seeds, so that messages go to make room, and publications are refused.
+    /// </summary>
+    public required long TopicQuotaBytes { get; init; }
+
+    /// <summary>Whether clients also send random commands of every kind, and their backups are restored.</summary>
+    public bool HasRandomClients { get; init; }
+
+    /// <summary>What faults are drawn from.</summary>
+    public required FaultTheme Theme { get; init; }
+
+    /// <summary>
+    /// Over links slower than this, a log is not searched entry by entry for the place where it agrees: it takes
+    /// minutes.
+    /// </summary>
+    private static readonly TimeSpan MaxDelayWithoutConflictHints = TimeSpan.FromMilliseconds(2);
+
+    /// <summary>Draws the profile of a seed, the theme of its faults too if none is given.</summary>
+    public static SimulationProfile CreateRandom(SeededRandom random, string? themeName)
+    {
+        var theme = themeName is null ? FaultTheme.PickRandom(random) : FaultTheme.FromName(themeName);
+        var segmentBytes = 1024 * (int)random.NextInRange(4, random.NextBool(0.7) ? 24 : 256);
+        var fastFlush = random.NextBool(0.7);
+        var network = NetworkProfile.CreateRandom(random);
+        var bootstrapsByClusterName = random.NextBool(0.2);
+        return new SimulationProfile
+        {
+            MemberCount = theme.MemberCount
+                ?? (
+                    random.Next(20) switch
+                    {
+                        < 2 => 1,
+                        < 16 => 3,
+                        _ => 5,
+                    }
+                ),
+            Theme = theme,
+            BootstrapsByHandshake = random.NextBool(0.2),
+            BootstrapsByClusterName = bootstrapsByClusterName,
+            SegmentBytes = segmentBytes,
+            SnapshotIntervalBytes =
+                theme.StressesSnapshots ? random.NextInRange(500, 4_000)
+                : random.NextBool(0.75) ? random.NextInRange(1_000, 40_000)
+                : 1_000_000,
+            SnapshotCatchUpEntries =
+                theme.StressesSnapshots || random.NextBool(0.4) ? (int)random.NextInRange(0, 3)
+                : random.NextBool(0.4) ? 40
+                : 1000,
+            MaxAppendBytes = theme.StressesElections || random.NextBool(0.2) ? 1 : (int)random.NextInRange(200, 20_000),
+            ElectionTimeout = theme.ElectionTimeout
+                ?? random.NextInRange(TimeSpan.FromMilliseconds(120), TimeSpan.FromMilliseconds(300)),
+            PreVote = random.NextBool(theme.StressesElections ? 0.4 : 0.9),
+            CheckQuorum = random.NextBool(theme.StressesSnapshots ? 0.5 : 0.9),
+            UseConflictHints =
+                !network.PreservesOrder
+                || network.MaxDelay > MaxDelayWithoutConflictHints
+                || bootstrapsByClusterName
+                || random.NextBool(0.7), // Without hints, the way back goes one by one.
+            FastElectionOnDisconnect = random.NextBool(0.85),
+            Network = network,
+            FlushLatency = fastFlush
+                ? (TimeSpan.FromMicroseconds(60), TimeSpan.FromMicroseconds(400))
+                : (TimeSpan.FromMicroseconds(500), TimeSpan.FromMilliseconds(15)),
+            ClientCount = (int)random.NextInRange(6, 14),
+            MaxThinkTime = random.NextInRange(TimeSpan.FromMilliseconds(40), TimeSpan.FromMilliseconds(160)),
+            MaxPendingCommands = random.NextBool(0.1) ? 3 : 16_384,
+            MaxAppliedEntriesPerStep = random.NextBool(0.3) ? (int)random.NextInRange(1, 20) : 4096,
+            HasTopics = random.NextBool(0.5),
+            HasRollingUpgrade = random.NextBool(0.3),
+            TopicQuotaBytes = random.NextBool(0.5) ? random.NextInRange(1_500, 8_000) : 1_000_000,
+            HasRandomClients = random.NextBool(0.4),
+        };
+    }
+
+    /// <summary>The options of one member.</summary>
+    public MemberOptions CreateMemberOptions(DirectoryIdentity identity) =>
+        new()
+        {
+            InitialConfiguration = identity.Configuration!,
+            SnapshotIntervalBytes = SnapshotIntervalBytes,
+            ScaleSnapshotInterval = false,
+            SnapshotCatchUpEntries = SnapshotCatchUpEntries,
+            MaxPendingCommands = MaxPendingCommands,
+            Capacity = Quotas.Default with { TopicBytes = TopicQuotaBytes },
+            MaxForwardBytes = Math.Max(MaxAppendBytes, MaxCommandBytes),
+            Raft = new RaftOptions
+            {
+                Self = identity.Id,
+                Voters = identity.Configuration!.Membership.Voters,
+                ElectionTimeoutMin = ElectionTimeout,
+                ElectionTimeoutMax = 2 * ElectionTimeout,
+                HeartbeatInterval = ElectionTimeout / 6,
+                PreVote = PreVote,
+                CheckQuorum = CheckQuorum,
+                UseConflictHints = UseConflictHints,
+                FastElectionStagger = FastElectionOnDisconnect ? TimeSpan.FromMilliseconds(30) : TimeSpan.Zero,
+                MaxAppendBytes = MaxAppendBytes,
+                MaxInflightAppends = MaxAppendBytes == 1 ? 256 : 16,
+                MaxPersistBytes = SegmentBytes / 4,
+                SnapshotChunkBytes = Math.Max(256, SegmentBytes / 8),
+                MaxAppliedEntriesPerStep = MaxAppliedEntriesPerStep,
+                SnapshotRetryDelay = 2 * ElectionTimeout,
+            },
+        };
+
+    /// <summary>The options of a member's log: a record of the largest batch fits into a segment.</summary>
+    public WalOptions CreateWalOptions() =>
+        new()
+        {
+            SegmentBytes = SegmentBytes,
+            MaxPayloadBytes = SegmentBytes / 2,
+            ReserveBytes = SegmentBytes / 8,
+        };
+}

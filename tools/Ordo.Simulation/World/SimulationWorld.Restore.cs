@@ -1,0 +1,147 @@
+using Ordo.Primitives;
+using Ordo.Replication;
+
+namespace Ordo.Simulation;
+
+/// <summary>What a restored cluster starts with.</summary>
+/// <param name="Configuration">Its first configuration, in which only member 1 votes.</param>
+/// <param name="State">Its first state.</param>
+internal sealed record RestoredClusterState(ClusterConfiguration Configuration, InMemoryBackup State);
+
+// The generated workload, and the clusters that are restored from its backups.
+internal sealed partial class SimulationWorld
+{
+    private const int RandomClientCount = 2;
+    private const int MaxRestores = 2;
+
+    private static readonly Instant RestoredFaultsEndAt = new(10_000_000);
+
+    /// <summary>
+    /// Faults that leave every directory in place. At first, a restored cluster has its data in only one.
+    /// </summary>
+    private static readonly FaultTheme RestoredFaultTheme = new(
+        "restored",
+        "leader killed",
+        "member without power",
+        "all without power",
+        "power lost within disk work",
+        "graceful stop",
+        "member paused",
+        "partition"
+    )
+    {
+        IncludesOtherKinds = false,
+    };
+
+    /// <summary>The backups that clients have taken.</summary>
+    public List<InMemoryBackup> Backups { get; } = [];
+
+    /// <summary>
+    /// Raised for every command that takes effect, here or in a cluster that is restored from this one.
+    /// </summary>
+    public Action<CommandExecution>? CommandApplied { get; set; }
+
+    private void StartRandomClients(CommandGenerator generator, NumberUniquenessChecker uniquenessChecker)
+    {
+        Checkers.EnableGeneratedCommandChecks(uniquenessChecker, CreateRandom("snapshot checker"), CommandApplied);
+        for (var number = 201; number < 201 + RandomClientCount; number++)
+        {
+            _clients.Add(new RandomCommandClient(this, number, generator));
+            _clients[^1].Start();
+        }
+    }
+
+    /// <summary>
+    /// Loses the whole cluster and restores a backup, and then does the same to the restored cluster.
+    /// </summary>
+    private void RunRestores(CommandGenerator generator, NumberUniquenessChecker uniquenessChecker)
+    {
+        var random = CreateRandom("restores");
+        var lostWorld = this;
+        for (var restore = 1; restore <= MaxRestores; restore++)
+        {
+            var backup =
+                lostWorld.Backups.Count > 0 && random.NextBool(0.8)
+                    ? lostWorld.Backups[random.Next(lostWorld.Backups.Count)]
+                    : new InMemoryBackup(lostWorld.Hosts[0].RunningProcess!.Member!.State);
+            var state = backup.Load();
+            Trace.WriteLine($"RESTORE {restore} from the backup at position {state.Position}");
+            uniquenessChecker.OnRestore(state);
+            var others = Members.Skip(1).Select(member => member.Value);
+            var now = DateTimeOffset.FromUnixTimeMilliseconds(state.TimeMs);
+            var configuration = ClusterRestore.InitializeState(
+                state,
+                Members[0],
+                others,
+                isSecure: false,
+                [],
+                now,
+                newGuid: NewGuid
+            );
+            var profile = Profile with
+            {
+                Theme = RestoredFaultTheme,
+                BootstrapsByHandshake = false,
+                BootstrapsByClusterName = false,
+            };
+            var initialState = new RestoredClusterState(configuration, new InMemoryBackup(state));
+            var restored = new SimulationWorld(random.NextUInt64(), profile, _traceSink, restored: initialState)
+            {
+                CommandApplied = CommandApplied,
+            };
+            if (
+                InvariantViolationException.Capture(() =>
+                    restored.RunRestoredCluster(initialState, generator, uniquenessChecker)
+                ) is
+                { } violation
+            )
+            {
+                throw new InvariantViolationException(
+                    violation.Checker,
+                    $"after restore {restore}: {violation.Description}",
+                    violation
+                );
+            }
+
+            Counters.Restores++;
+            Counters.RequestsFenced += restored.Counters.RequestsFenced;
+            lostWorld = restored;
+        }
+    }
+
+    /// <summary>Runs a restored cluster, whose other members join with empty directories while faults strike.</summary>
+    private void RunRestoredCluster(
+        RestoredClusterState initialState,
+        CommandGenerator generator,
+        NumberUniquenessChecker uniquenessChecker
+    )
+    {
+        var firstHost = Hosts[0];
+        var identity = ClusterRestore.WriteStorage(
+            firstHost.Disk,
+            firstHost.Id,
+            initialState.Configuration,
+            initialState.State.Load(),
+            Profile.CreateWalOptions(),
+            (uint)_random.NextUInt64()
+        );
+        MemberProcess.SaveIdentity(firstHost.Disk, identity);
+        foreach (var host in Hosts)
+        {
+            if (host != firstHost)
+            {
+                host.ReplaceDisk();
+            }
+
+            host.StartAfter(_random.NextInRange(TimeSpan.Zero, TimeSpan.FromSeconds(2)));
+        }
+
+        StartRandomClients(generator, uniquenessChecker);
+        Faults.Schedule(FaultsStartAt, RestoredFaultsEndAt);
+        RunUntil(RestoredFaultsEndAt);
+        Faults.HealAll();
+        RunUntil(RestoredFaultsEndAt + TimeSpan.FromSeconds(10));
+        ClientsStopAt = Events.Now;
+        WaitForConvergence();
+    }
+}

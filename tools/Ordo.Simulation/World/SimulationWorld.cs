@@ -1,0 +1,377 @@
+using System.Text;
+using Ordo.Primitives;
+using Ordo.Replication;
+using Ordo.StateMachine;
+
+namespace Ordo.Simulation;
+
+/// <summary>
+/// One run: a cluster of the product's members over simulated network, disks and clocks, with clients, faults and
+/// checkers. Everything happens on one thread and follows from the seed and the code.
+/// </summary>
+internal sealed partial class SimulationWorld
+{
+    /// <summary>What every seed reaches before its clients stop.</summary>
+    public const int MinOperations = 2000;
+
+    private static readonly Instant FaultsStartAt = new(1_500_000);
+    private static readonly Instant FaultsEndAt = new(50_000_000);
+    private static readonly Instant DiskHangStartsAt = new(52_000_000);
+    private static readonly Instant LoadEndsAt = new(58_000_000);
+    private static readonly Instant EarliestEnd = new(60_000_000);
+    private static readonly TimeSpan ConvergenceTimeout = TimeSpan.FromSeconds(40);
+
+    private readonly ulong _seed;
+    private readonly TextWriter? _traceSink;
+    private readonly SeededRandom _random;
+    private readonly List<SimulatedClient> _clients = [];
+    private readonly List<Action> _finalChecks = [];
+    private long _lastAttemptNumber;
+
+    public SimulationWorld(ulong seed, string? theme = null, TextWriter? trace = null)
+        : this(seed, SimulationProfile.CreateRandom(CreateRandom(seed, "profile"), theme), trace) { }
+
+    /// <param name="backendFactory">
+    /// Connects a member that has read its directory to what orders in the place of the members.
+    /// </param>
+    /// <param name="restored">What the cluster starts with, if it is restored from a backup.</param>
+    public SimulationWorld(
+        ulong seed,
+        SimulationProfile profile,
+        TextWriter? trace = null,
+        Func<MemberProcess, RecoveredState, ISimulatedLogBackend>? backendFactory = null,
+        RestoredClusterState? restored = null
+    )
+    {
+        BackendFactory = backendFactory;
+        _seed = seed;
+        _traceSink = trace;
+        _random = CreateRandom("world");
+        Trace = new SimulationTrace(trace, Events);
+        Profile = profile;
+        Members = [.. Enumerable.Range(1, Profile.MemberCount).Select(number => new MemberId(number))];
+        Checkers = new InvariantCheckers(Members, usesLocalLog: backendFactory is null, restored);
+        Observer = new ClusterObserver(this);
+        Network = new SimulatedNetwork(this, Members);
+        Hosts = [.. Members.Select(member => new SimulatedHost(this, member))];
+        Faults = new FaultScheduler(this);
+        MembershipFaults = new MembershipFaults(this);
+        var firstIndex = _random.Next(Hosts.Count);
+        HostsWithUnreliableClocks =
+        [
+            .. Enumerable.Range(firstIndex, (Hosts.Count - 1) / 2).Select(index => Hosts[index % Hosts.Count]),
+        ];
+        foreach (var host in HostsWithUnreliableClocks.Where(_ => _random.NextBool(0.5)))
+        {
+            host.Clock.WallOffsetMs = ClockFaults.PickWallClockOffset(_random, isSingleMember: false);
+        }
+    }
+
+    public EventQueue Events { get; } = new();
+
+    public SimulationTrace Trace { get; }
+
+    public SimulationCounters Counters { get; } = new();
+
+    public SimulationProfile Profile { get; }
+
+    public IReadOnlyList<MemberId> Members { get; }
+
+    public IReadOnlyList<SimulatedHost> Hosts { get; }
+
+    /// <summary>A minority whose wall clocks may show anything, from the start on.</summary>
+    public IReadOnlyList<SimulatedHost> HostsWithUnreliableClocks { get; }
+
+    public SimulatedNetwork Network { get; }
+
+    /// <summary>What orders in the place of the members; null when they do that themselves.</summary>
+    public Func<MemberProcess, RecoveredState, ISimulatedLogBackend>? BackendFactory { get; }
+
+    public FaultScheduler Faults { get; }
+
+    public MembershipFaults MembershipFaults { get; }
+
+    public InvariantCheckers Checkers { get; }
+
+    public ClusterObserver Observer { get; }
+
+    /// <summary>When a client last got the result of a command.</summary>
+    public Instant LastResponseAt { get; set; }
+
+    /// <summary>From here on no client begins anything new.</summary>
+    public Instant ClientsStopAt { get; private set; } = Instant.DistantFuture;
+
+    /// <summary>The host of a member.</summary>
+    public SimulatedHost GetHost(MemberId member) => Hosts[member.Value - 1];
+
+    /// <summary>Random numbers of one part of the world: more draws elsewhere change nothing here.</summary>
+    public SeededRandom CreateRandom(string streamName) => CreateRandom(_seed, streamName);
+
+    /// <summary>The way between a client and a member, one direction.</summary>
+    public TimeSpan PickClientDelay() =>
+        _random.NextInRange(TimeSpan.FromMicroseconds(20), TimeSpan.FromMicroseconds(300));
+
+    /// <summary>A number for the next attempt of a client.</summary>
+    public long NextAttemptNumber() => ++_lastAttemptNumber;
+
+    /// <summary>An id that nothing else has, of version 4 as all that are drawn (RFC 9562, §5.4).</summary>
+    public Guid NewGuid()
+    {
+        Span<byte> bytes = stackalloc byte[16];
+        BitConverter.TryWriteBytes(bytes, _random.NextUInt64());
+        BitConverter.TryWriteBytes(bytes[8..], _random.NextUInt64());
+        (bytes[6], bytes[8]) = ((byte)((bytes[6] & 0x0F) | 0x40), (byte)((bytes[8] & 0x3F) | 0x80));
+        return new Guid(bytes, bigEndian: true);
+    }
+
+    /// <summary>Something to check when all is over.</summary>
+    public void AddFinalCheck(Action check) => _finalChecks.Add(check);
+
+    /// <summary>Runs to the end.</summary>
+    /// <exception cref="InvariantViolationException">A promise is broken.</exception>
+    public void Run()
+    {
+        Trace.WriteLine($"seed {_seed} {Profile}");
+        BootstrapCluster();
+        StartClients();
+        var uniquenessChecker = new NumberUniquenessChecker();
+        var generator = new CommandGenerator(CreateRandom("generated commands"), uniquenessChecker);
+        if (Profile.HasRandomClients)
+        {
+            StartRandomClients(generator, uniquenessChecker);
+        }
+
+        Faults.Schedule(FaultsStartAt, FaultsEndAt);
+        if (BackendFactory is null && CreateRandom("members").NextBool(0.4))
+        {
+            MembershipFaults.Schedule(FaultsStartAt, FaultsEndAt);
+        }
+
+        RunUntil(FaultsEndAt);
+        Trace.WriteLine($"QUIET: all faults end");
+        Faults.HealAll();
+        Checkers.ClusterTime.SetFaultFreeFrom(Events.Now + TimeSpan.FromSeconds(2));
+        RunUntil(DiskHangStartsAt);
+        if (WaitForReplacedMembers())
+        {
+            CheckProgressWithHungDisk();
+        }
+
+        RunUntilMinOperations();
+        ClientsStopAt = Events.Now;
+        WaitForConvergence();
+        RunUntil(EarliestEnd);
+        _finalChecks.ForEach(check => check());
+        CheckFinalTopics();
+        CheckFinalRegisters();
+        Checkers.ExactlyOnce.CheckFinalState();
+        Checkers.ClusterTime.CheckFinalState();
+        if (Profile.HasRandomClients)
+        {
+            RunRestores(generator, uniquenessChecker);
+        }
+    }
+
+    /// <summary>Lets the members meet, and starts them.</summary>
+    public void BootstrapCluster()
+    {
+        if (BackendFactory is null && !Profile.BootstrapsByHandshake && !Profile.BootstrapsByClusterName)
+        {
+            foreach (var identity in BootstrapMachine.CreateClusterIdentities(NewGuid(), Members, NewGuid))
+            {
+                MemberProcess.SaveIdentity(GetHost(identity.Member).Disk, identity);
+            }
+        }
+
+        foreach (
+            var host in Profile.HasTopics && Profile.HasRollingUpgrade && !Profile.BootstrapsByClusterName ? Hosts : []
+        )
+        {
+            host.InstallVersion(FeatureLevel.Initial);
+            Events.ScheduleAfter(_random.NextInRange(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(15)), () =>
+                host.InstallVersion(FeatureLevel.MaxSupported)
+            );
+        }
+
+        foreach (var host in Hosts)
+        {
+            var maxStartDelayMs =
+                Profile.BootstrapsByClusterName && host == Hosts[^1] && Members.Count > 1 ? 20_000 : 200;
+            host.StartAfter(_random.NextInRange(TimeSpan.Zero, TimeSpan.FromMilliseconds(maxStartDelayMs)));
+        }
+    }
+
+    /// <summary>Lets all clients begin.</summary>
+    public void StartClients()
+    {
+        for (var number = 1; number <= Profile.ClientCount; number++)
+        {
+            SimulatedClient client = (number % 4) switch
+            {
+                0 => new AtMostOnceClient(this, number),
+                1 => new IdempotencyKeyClient(this, number),
+                2 => new SessionClient(this, number),
+                _ => new SequenceReaderClient(this, number),
+            };
+            _clients.Add(client);
+        }
+
+        if (Profile.HasTopics)
+        {
+            var next = Profile.ClientCount + 1;
+            _clients.AddRange([
+                new ConsumerClient(this, next, SimulatedClient.NewsTopic),
+                new ConsumerClient(this, next + 1, SimulatedClient.ShortLivedTopic),
+                new ReplicaClient(this, next + 2),
+                new ReplicaClient(this, next + 3),
+            ]);
+        }
+
+        if (CreateRandom("documents").NextBool(0.4))
+        {
+            _clients.AddRange(Enumerable.Range(101, 3).Select(number => new DocumentClient(this, number)));
+        }
+
+        _clients.ForEach(client => client.Start());
+    }
+
+    /// <summary>Lets everything happen that is due before an instant.</summary>
+    public void RunUntil(Instant instant)
+    {
+        while (Events.RunNext(instant)) { }
+    }
+
+    /// <summary>Waits until every replaced member has caught up and votes, while the clients continue.</summary>
+    /// <remarks>
+    /// One profile cannot guarantee this. If each message carries one entry and the network reorders messages, a
+    /// follower rejects almost the whole pipeline, and may gain entries more slowly than the clients add them. That
+    /// member must still catch up after the clients have stopped, which <see cref="WaitForConvergence"/> checks.
+    /// </remarks>
+    /// <returns>Whether all members vote.</returns>
+    private bool WaitForReplacedMembers()
+    {
+        var deadline = Events.Now + ConvergenceTimeout;
+        while (MembershipFaults.InProgress > 0 && Events.Now < deadline)
+        {
+            RunUntil(Events.Now + TimeSpan.FromMilliseconds(100));
+        }
+
+        var mayBeSlowerThanClients = Profile is { MaxAppendBytes: 1, Network.PreservesOrder: false };
+        if (MembershipFaults.InProgress > 0 && !mayBeSlowerThanClients)
+        {
+            throw new InvariantViolationException(
+                nameof(LivenessChecker),
+                "long after the last fault a member that was replaced does not vote yet"
+            );
+        }
+
+        return MembershipFaults.InProgress == 0;
+    }
+
+    /// <summary>
+    /// Nothing is wrong but one disk, that of a leader or of the next one, which hangs: the others are a sound
+    /// majority, and go on.
+    /// </summary>
+    private void CheckProgressWithHungDisk()
+    {
+        var until = Events.Now + (LoadEndsAt - DiskHangStartsAt);
+        if (Members.Count < 3)
+        {
+            RunUntil(until);
+            return;
+        }
+
+        var kind = FaultKind.FromName(_random.NextBool(0.5) ? "hanging disk" : "hanging disk of a new leader");
+        var context = new FaultContext(this, _random, kind);
+        var heal = kind.Inject(context);
+        if (!Hosts.Any(host => host.IsDiskHung))
+        {
+            context.Leader?.RunningProcess!.TransferLeadership();
+        }
+
+        RunUntil(until);
+        LivenessChecker.CheckProgressDuringFault(kind.Name, Events.Now - LastResponseAt, Profile.ElectionTimeout);
+        heal?.Invoke();
+    }
+
+    private void RunUntilMinOperations()
+    {
+        var deadline = Events.Now + (10 * ConvergenceTimeout);
+        while (Counters.Operations < MinOperations)
+        {
+            if (Events.Now >= deadline)
+            {
+                throw new InvariantViolationException(
+                    nameof(LivenessChecker),
+                    $"long after the last fault only {Counters.Operations} requests have ended"
+                );
+            }
+
+            RunUntil(Events.Now + TimeSpan.FromSeconds(1));
+        }
+    }
+
+    private void WaitForConvergence()
+    {
+        var deadline = Events.Now + ConvergenceTimeout;
+        while (Events.Now < deadline && !Checkers.Liveness.HasConverged(CountUnfinishedWork(), GetAppliedIndexes()))
+        {
+            RunUntil(Events.Now + TimeSpan.FromMilliseconds(100));
+        }
+
+        Checkers.Liveness.CheckConverged(CountUnfinishedWork(), GetAppliedIndexes());
+    }
+
+    /// <summary>Each member has every message that is kept, up to the last one.</summary>
+    private void CheckFinalTopics()
+    {
+        foreach (var topics in Hosts.Select(host => host.RunningProcess!.Member!.State.Topics))
+        {
+            foreach (
+                var topic in topics
+                    .List(after: "", limit: 100)
+                    .Where(topic => !topic.Name.StartsWith(CommandGenerator.Prefix, StringComparison.Ordinal))
+            )
+            {
+                var cursor = new TopicCursor(topic.Id, topic.FirstOffset);
+                while (topics.Read(topic.Name, cursor) is { } page)
+                {
+                    Checkers.TopicReads.CheckPage(cursor, page);
+                    cursor = page.NextCursor;
+                }
+
+                Checkers.TopicReads.CheckEndOfTopic(cursor);
+            }
+        }
+    }
+
+    private void CheckFinalRegisters()
+    {
+        foreach (
+            var state in Hosts
+                .Select(host => host.RunningProcess!.Member!.State)
+                .Where(state => state.Registers.Describe(DocumentClient.RegisterName) is not null)
+        )
+        {
+            Checkers.RegisterNumbers.CheckFinalState(
+                state
+                    .Registers.ReadPage(
+                        DocumentClient.RegisterName,
+                        new RegisterQuery(),
+                        default,
+                        state.Position,
+                        int.MaxValue
+                    )
+                    .Page!.Numbers
+            );
+        }
+    }
+
+    private static SeededRandom CreateRandom(ulong seed, string streamName) =>
+        new(Hash64.Compute(Encoding.UTF8.GetBytes(streamName), seed));
+
+    private int CountUnfinishedWork() => _clients.Count(client => !client.IsDone) + MembershipFaults.InProgress;
+
+    private List<Raft.LogIndex?> GetAppliedIndexes() =>
+        [.. Hosts.Select(host => host.RunningProcess?.Member?.AppliedIndex)];
+}

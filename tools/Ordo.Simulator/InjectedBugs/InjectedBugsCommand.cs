@@ -1,0 +1,100 @@
+using System.Diagnostics;
+using System.Text.RegularExpressions;
+using Ordo.Simulation;
+
+namespace Ordo.Simulator;
+
+/// <summary>
+/// Plants each known defect in a copy of the sources, builds the simulator there, and runs seeds until a checker sees
+/// it. Each must be seen; and the same seed must pass without the defect.
+/// </summary>
+internal static partial class InjectedBugsCommand
+{
+    /// <summary>
+    /// How long a match may take, in ms of real time: far above what a loaded machine needs, it only ends one that
+    /// would never end.
+    /// </summary>
+    private const int RegexTimeoutMs = 60_000;
+
+    /// <summary>Far more seeds than any of the defects needs.</summary>
+    private const int MaxSeeds = 400;
+
+    /// <summary>
+    /// Runs the command. 0: every defect was caught; 1: one was not, or does not apply any more; 2: there is none of
+    /// that name.
+    /// </summary>
+    public static int Run(string[] args, TextWriter output)
+    {
+        var bugs = InjectedBug.All.Where(bug => args.Length == 0 || args.Contains(bug.Name)).ToList();
+        if (bugs.Count != (args.Length == 0 ? InjectedBug.All.Count : args.Length))
+        {
+            Console.Error.WriteLine(
+                $"planted: expected nothing, or names of: {string.Join(", ", InjectedBug.All.Select(bug => bug.Name))}."
+            );
+            return 2;
+        }
+
+        using var tree = new TemporarySourceTree();
+        output.WriteLine($"{"defect", -40} {"seeds", 5} {"time", 7}  first failing seed");
+        var caught = bugs.Count(bug => InjectAndDetect(tree, bug, output));
+        output.WriteLine($"{caught} of {bugs.Count} planted defects caught");
+        return caught == bugs.Count ? 0 : 1;
+    }
+
+    private static bool InjectAndDetect(TemporarySourceTree tree, InjectedBug bug, TextWriter output)
+    {
+        if (!tree.ApplyPatch(bug.PatchFile))
+        {
+            output.WriteLine(
+                $"{bug.Name, -40} NOT APPLIED: the sources have changed, make the patch anew: {bug.PatchFile}"
+            );
+            return false;
+        }
+
+        var caught = tree.Build() is { } error
+            ? ReportFailure(output, bug, $"NOT BUILT:\n{error}")
+            : RunSeeds(tree, bug, output);
+        tree.ApplyPatch(bug.PatchFile, reverse: true);
+        return caught;
+    }
+
+    private static bool RunSeeds(TemporarySourceTree tree, InjectedBug bug, TextWriter output)
+    {
+        var stopwatch = Stopwatch.StartNew();
+        string[] theme = bug.Theme is null ? [] : ["--theme", bug.Theme];
+        tree.Run(
+            tree.SimulatorPath,
+            ["simulate", "--seeds", $"{MaxSeeds}", "--seed", "1", "--stop-at-failure", .. theme],
+            out var lines
+        );
+        var match = FailedSeedRegex().Match(lines);
+        if (!match.Success)
+        {
+            return ReportFailure(output, bug, $"NOT CAUGHT in {MaxSeeds} seeds");
+        }
+
+        var seed = ulong.Parse(match.Groups["seed"].Value);
+        var line =
+            $"{bug.Name, -40} {seed, 5} {stopwatch.Elapsed.TotalSeconds, 5:F1} s  {match.Value["FAILED ".Length..]}";
+        if (SimulationRun.Run(seed, bug.Theme).Violation is { } violation)
+        {
+            return ReportFailure(output, bug, $"seed {seed} fails without the defect too: {violation.Message}");
+        }
+
+        output.WriteLine(line);
+        return true;
+    }
+
+    private static bool ReportFailure(TextWriter output, InjectedBug bug, string message)
+    {
+        output.WriteLine($"{bug.Name, -40} {message}");
+        return false;
+    }
+
+    [GeneratedRegex(
+        "^FAILED seed (?<seed>[0-9]+) .*$",
+        RegexOptions.Multiline | RegexOptions.ExplicitCapture,
+        matchTimeoutMilliseconds: RegexTimeoutMs
+    )]
+    private static partial Regex FailedSeedRegex();
+}

@@ -1,0 +1,120 @@
+using System.Net;
+using Ordo.Transfer.Core.Classic;
+using Ordo.Transfer.Keys;
+using Ordo.Transfer.Receiving;
+using Ordo.Transfer.Receiving.Fast;
+using Ordo.Transfer.Sending;
+using Ordo.Transfer.Sending.Fast;
+using Ordo.Transfer.Storage;
+using Ordo.Transfer.Udp;
+
+namespace Ordo.Transfer.Benchmarks;
+
+/// <summary>A receiver and a sender of ours in this process, each with its threads, over the loopback.</summary>
+internal sealed class InProcessTransfer : ITransferUnderTest
+{
+    private readonly string _directory;
+    private readonly bool _isClassic;
+    private readonly TransferKey? _key;
+    private readonly int? _datagramSize;
+    private readonly UdpPort _port;
+    private readonly FileReceiver _receiver;
+    private readonly Thread _thread;
+
+    /// <summary>Starts the receiver.</summary>
+    /// <param name="directory">Where files go.</param>
+    /// <param name="isClassic">Whether the classic protocol is measured.</param>
+    /// <param name="key">The key of the fast mode.</param>
+    /// <param name="datagramSize">The size of datagrams, where it is not to be found.</param>
+    public InProcessTransfer(
+        string directory,
+        bool isClassic = false,
+        TransferKey? key = null,
+        int? datagramSize = null
+    )
+    {
+        (_directory, _isClassic, _key, _datagramSize) = (directory, isClassic, key, datagramSize);
+        _port = UdpPort.Open(new IPEndPoint(IPAddress.Loopback, 0));
+        var inbox = Inbox.Open(new InboxOptions(directory) { Overwrite = true });
+        var fast = new FastReceiver(_port, inbox, new SilentReporter(), new FastReceiverOptions { Key = key });
+        _receiver = new FileReceiver(
+            _port,
+            inbox,
+            new SilentReporter(),
+            new ClassicReceiverOptions { SupportsFastMode = true },
+            fast
+        );
+        _thread = new Thread(_receiver.Run);
+        _thread.Start();
+    }
+
+    /// <inheritdoc/>
+    public IPEndPoint ServerEndPoint => _port.LocalEndPoint;
+
+    /// <inheritdoc/>
+    public TransferMeasurement Send(string file, IPEndPoint to, TimeSpan timeLimit, CancellationToken stop)
+    {
+        using var port = UdpPort.Open(new IPEndPoint(IPAddress.Loopback, 0));
+        using var timeoutSource = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        timeoutSource.CancelAfter(timeLimit);
+        using var wakeRegistration = timeoutSource.Token.Register(port.Wake);
+        var reporter = new SilentReporter();
+        var startedAt = MonotonicClock.Now;
+        var isDone = TrySend(port, file, to, reporter, timeoutSource.Token);
+        var seconds = (MonotonicClock.Now - startedAt).TotalSeconds;
+        var receivedPath = Path.Combine(_directory, Path.GetFileName(file));
+        return isDone
+            ? new TransferMeasurement(
+                new FileInfo(file).Length,
+                seconds,
+                FileComparer.HaveSameContent(file, receivedPath)
+            )
+            : new TransferMeasurement(reporter.AckedBytes, seconds, IsComplete: false);
+    }
+
+    /// <inheritdoc/>
+    public void Dispose()
+    {
+        _receiver.Stop();
+        _thread.Join();
+        _receiver.Dispose();
+        _port.Dispose();
+    }
+
+    private bool TrySend(UdpPort port, string file, IPEndPoint to, SilentReporter reporter, CancellationToken stop)
+    {
+        try
+        {
+            if (_isClassic)
+            {
+                using var source = SourceFile.Open(file);
+                return new ClassicSendLoop(port, to.ToPeer(), reporter).Run(
+                        source,
+                        Path.GetFileName(file),
+                        supportsFastMode: false,
+                        stop
+                    ) == ClassicSenderAction.Done;
+            }
+
+            var options = new FastSendOptions(to.ToString()) { Key = _key };
+            if (_datagramSize is { } size)
+            {
+                options = options with { DatagramSizes = [size] };
+            }
+
+            var loop = new FastSendLoop(
+                port,
+                to.ToPeer(),
+                [new SendItem(file, Path.GetFileName(file))],
+                options,
+                reporter
+            );
+            loop.Run(stop);
+            return loop.Results.GetStoredName(0) is not null;
+        }
+        catch (OperationCanceledException)
+        {
+            return false;
+        }
+    }
+}

@@ -1,0 +1,39 @@
+using Ordo.Transfer.Core;
+using Ordo.Transfer.Core.Classic;
+using Ordo.Transfer.Receiving;
+using Ordo.Transfer.Sending;
+
+namespace Ordo.Transfer.Benchmarks;
+
+/// <summary>For a measurement, which has its own lines.</summary>
+internal sealed class SilentReporter : ISenderReporter, IReceiverReporter
+{
+    /// <summary>How much of the file is acknowledged.</summary>
+    public long AckedBytes { get; private set; }
+
+    /// <inheritdoc/>
+    public void WriteClassicLine(string line) { }
+
+    /// <inheritdoc/>
+    public void ReportProgress(string name, long ackedBytes, long size) => AckedBytes = ackedBytes;
+
+    /// <inheritdoc/>
+    public void OnReady() { }
+
+    /// <inheritdoc/>
+    public void OnClassicEvent(
+        ClassicSessionEvent sessionEvent,
+        Peer from,
+        ClassicStartMessage start,
+        long received
+    ) { }
+
+    /// <inheritdoc/>
+    public void OnFileStored(Peer from, string requestedName, string name, long size, bool isFastMode) { }
+
+    /// <inheritdoc/>
+    public void OnFileFailed(FileFailureKind kind, Peer from, string requestedName, long size, string reason) { }
+
+    /// <inheritdoc/>
+    public void Warn(string line) { }
+}

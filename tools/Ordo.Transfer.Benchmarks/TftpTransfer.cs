@@ -1,0 +1,116 @@
+using System.Diagnostics;
+using System.Globalization;
+using System.Net;
+using System.Net.Sockets;
+using Ordo.CommandLine;
+
+namespace Ordo.Transfer.Benchmarks;
+
+/// <summary>
+/// The TFTP of the distribution (packages tftp-hpa and tftpd-hpa, RFC 1350): the usual way to send a file over UDP.
+/// </summary>
+internal sealed class TftpTransfer : ITransferUnderTest
+{
+    private readonly string _directory;
+    private readonly Process _server;
+
+    /// <summary>Starts its server.</summary>
+    /// <exception cref="CommandException">It is not installed.</exception>
+    public TftpTransfer(string directory)
+    {
+        _directory = directory;
+        ServerEndPoint = FindFreeEndPoint();
+
+        // Its server drops its rights, and has to write all the same.
+        if (!OperatingSystem.IsWindows())
+        {
+            File.SetUnixFileMode(directory, (UnixFileMode)0x1FF);
+        }
+
+        _server = StartProcess(
+            "in.tftpd",
+            "--foreground",
+            "--listen",
+            "--address",
+            ServerEndPoint.ToString(),
+            "--secure",
+            "--create",
+            "--user",
+            Environment.UserName,
+            directory
+        );
+    }
+
+    /// <inheritdoc/>
+    public IPEndPoint ServerEndPoint { get; }
+
+    /// <inheritdoc/>
+    public TransferMeasurement Send(string file, IPEndPoint to, TimeSpan timeLimit, CancellationToken stop)
+    {
+        var name = Path.GetFileName(file);
+        var receivedPath = Path.Combine(_directory, name);
+        File.Delete(receivedPath);
+        var startedAt = MonotonicClock.Now;
+        using var client = StartProcess(
+            "tftp",
+            "-m",
+            "binary",
+            to.Address.ToString(),
+            to.Port.ToString(CultureInfo.InvariantCulture),
+            "-c",
+            "put",
+            file,
+            name
+        );
+        using var killRegistration = stop.Register(client.Kill);
+        var hasExited = client.WaitForExit(timeLimit);
+        if (!hasExited)
+        {
+            client.Kill();
+            client.WaitForExit();
+        }
+
+        var seconds = (MonotonicClock.Now - startedAt).TotalSeconds;
+        var isComplete = hasExited && FileComparer.HaveSameContent(file, receivedPath);
+        return new TransferMeasurement(
+            File.Exists(receivedPath) ? new FileInfo(receivedPath).Length : 0,
+            seconds,
+            isComplete
+        );
+    }
+
+    /// <inheritdoc/>
+    public void Dispose()
+    {
+        _server.Kill();
+        _server.WaitForExit();
+        _server.Dispose();
+    }
+
+    private static IPEndPoint FindFreeEndPoint()
+    {
+        using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp);
+        socket.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+        return (IPEndPoint)socket.LocalEndPoint!;
+    }
+
+    private static Process StartProcess(string program, params string[] arguments)
+    {
+        var path = Array.Find(["/usr/sbin/", "/usr/bin/", "/sbin/", "/bin/"], folder => File.Exists(folder + program));
+        if (path is null)
+        {
+            throw new CommandException(
+                $"'{program}' is missing: install the packages tftp-hpa and tftpd-hpa, or leave out --peer."
+            );
+        }
+
+        var startInfo = new ProcessStartInfo(path + program, arguments)
+        {
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+            RedirectStandardInput = true,
+            UseShellExecute = false,
+        };
+        return Process.Start(startInfo) ?? throw new UnreachableException("A new process was asked for.");
+    }
+}

@@ -1,0 +1,104 @@
+using System.Globalization;
+using System.Text;
+
+namespace Ordo.Transfer.Benchmarks;
+
+/// <summary>The rates through the networks as bars in a picture (SVG), on a logarithmic scale.</summary>
+internal static class ThroughputChart
+{
+    private const int LeftMargin = 78;
+    private const int TopMargin = 46;
+    private const int GroupWidth = 58;
+    private const int BarWidth = 15;
+    private const int Height = 300;
+    private const int MinExponent = 1;
+    private const int MaxExponent = 9;
+
+    private static readonly (string Name, string Color)[] Series =
+    [
+        ("fast mode", "#2458a6"),
+        ("classic, stop and wait", "#c9772b"),
+        ("tftp-hpa", "#7b7f86"),
+    ];
+
+    /// <summary>Draws it.</summary>
+    public static string Draw(IReadOnlyList<NetworkResult> results)
+    {
+        var width = LeftMargin + (results.Count * GroupWidth) + 20;
+        var svg = new StringBuilder();
+        svg.AppendLine(
+            CultureInfo.InvariantCulture,
+            $"""<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {width} {TopMargin + Height + 60}" font-family="sans-serif" font-size="12">"""
+        );
+        svg.AppendLine("""<rect width="100%" height="100%" fill="white"/>""");
+        DrawLegend(svg);
+        DrawAxis(svg, width);
+        for (var i = 0; i < results.Count; i++)
+        {
+            DrawGroup(svg, results[i], LeftMargin + (i * GroupWidth));
+        }
+
+        svg.AppendLine("</svg>");
+        return svg.ToString();
+    }
+
+    private static void DrawLegend(StringBuilder svg)
+    {
+        for (var i = 0; i < Series.Length; i++)
+        {
+            svg.AppendLine(
+                CultureInfo.InvariantCulture,
+                $"""<rect x="{LeftMargin + (i * 190)}" y="14" width="12" height="12" fill="{Series[i].Color}"/><text x="{LeftMargin + 18 + (i * 190)}" y="24">{Series[i].Name}</text>"""
+            );
+        }
+    }
+
+    private static void DrawAxis(StringBuilder svg, int width)
+    {
+        string[] labels =
+        [
+            "10 B/s",
+            "100 B/s",
+            "1 kB/s",
+            "10 kB/s",
+            "100 kB/s",
+            "1 MB/s",
+            "10 MB/s",
+            "100 MB/s",
+            "1 GB/s",
+        ];
+        for (var exponent = MinExponent; exponent <= MaxExponent; exponent++)
+        {
+            var y = RateToY(Math.Pow(10, exponent));
+            svg.AppendLine(
+                CultureInfo.InvariantCulture,
+                $"""<line x1="{LeftMargin}" x2="{width - 10}" y1="{y:0.#}" y2="{y:0.#}" stroke="#ddd"/><text x="{LeftMargin - 6}" y="{y + 4:0.#}" text-anchor="end">{labels[exponent - MinExponent]}</text>"""
+            );
+        }
+    }
+
+    private static void DrawGroup(StringBuilder svg, NetworkResult result, int x)
+    {
+        TransferMeasurement?[] bars = [result.Fast, result.Classic, result.Tftp];
+        for (var i = 0; i < bars.Length; i++)
+        {
+            if (bars[i] is { Bytes: > 0 } measurement)
+            {
+                var y = RateToY(measurement.BytesPerSecond);
+                svg.AppendLine(
+                    CultureInfo.InvariantCulture,
+                    $"""<rect x="{x + 5 + (i * BarWidth)}" y="{y:0.#}" width="{BarWidth - 1}" height="{TopMargin + Height - y:0.#}" fill="{Series[i].Color}"/>"""
+                );
+            }
+        }
+
+        var middle = x + (GroupWidth / 2);
+        svg.AppendLine(
+            CultureInfo.InvariantCulture,
+            $"""<text x="{middle}" y="{TopMargin + Height + 18}" text-anchor="middle">{result.LossPercent} %</text><text x="{middle}" y="{TopMargin + Height + 34}" text-anchor="middle">{result.RoundTripMs} ms</text>"""
+        );
+    }
+
+    private static double RateToY(double rate) =>
+        TopMargin + (Height * (1 - Math.Clamp((Math.Log10(rate) - MinExponent) / (MaxExponent - MinExponent), 0, 1)));
+}

@@ -1,0 +1,286 @@
+using System.Globalization;
+using System.Net;
+using System.Security.Cryptography;
+using Ordo.Transfer.Keys;
+using Ordo.Transfer.Relay;
+
+namespace Ordo.Transfer.Benchmarks;
+
+/// <summary>
+/// The measurements of <c>dotnet run -c Release --project tools/Ordo.Transfer.Benchmarks --</c>; each prints a table of
+/// Markdown.
+/// </summary>
+/// <param name="folder">Where files go.</param>
+/// <param name="output">Where tables go.</param>
+/// <param name="stop">
+/// Ends them by an <see cref="OperationCanceledException"/>, with everything they have started.
+/// </param>
+internal sealed class TransferBenchmark(string folder, TextWriter output, CancellationToken stop)
+{
+    private const double Million = 1e6;
+
+    /// <summary>What fits in a packet of Ethernet, beside the headers of IPv4 and UDP.</summary>
+    private const int EthernetDatagramSize = 1_472;
+
+    /// <summary>The classic protocol needs a round trip for each KB: this much of it tells its rate.</summary>
+    private const int ClassicFileSize = 20_000_000;
+
+    /// <summary>
+    /// The best of these counts: what else the machine does slows one down, and nothing makes one faster than it is.
+    /// </summary>
+    private const int Rounds = 3;
+
+    /// <summary>The fast mode is to bring the whole file through every network.</summary>
+    private static readonly TimeSpan FastModeTimeLimit = TimeSpan.FromMinutes(2);
+
+    private static readonly double[] LossRates = [0, 0.01, 0.05, 0.2];
+    private static readonly int[] RoundTripsMs = [0, 20, 100];
+
+    /// <summary>Over the loopback, beside what UDP alone carries there in the same datagrams.</summary>
+    /// <param name="size">The bytes of the file.</param>
+    public void MeasureLoopback(long size)
+    {
+        var file = CreateRandomFile("loopback", size);
+        var key = new TransferKey(RandomNumberGenerator.GetBytes(32));
+        WriteRow("over the loopback", "datagram", "MB/s", "of a plain blast", "of a batched blast");
+        WriteRow("---", "---:", "---:", "---:", "---:");
+        foreach (var datagramSize in (int[])[EthernetDatagramSize, 8_952, Udp.UdpPort.MaxDatagramSize])
+        {
+            var plain = RawUdpBaseline.MeasureThroughput(datagramSize, isBatched: false);
+            var batched = RawUdpBaseline.MeasureThroughput(datagramSize, isBatched: true);
+            WriteRow("plain blast", FormatNumber(datagramSize), FormatMegabytes(plain), "1.00", "");
+            WriteRow("batched blast", FormatNumber(datagramSize), FormatMegabytes(batched), "", "1.00");
+            foreach (var (name, secret) in ((string, TransferKey?)[])[("fast", null), ("fast, with a key", key)])
+            {
+                using var transfer = new InProcessTransfer(
+                    CreateFolder("there"),
+                    key: secret,
+                    datagramSize: datagramSize
+                );
+                var rate = MeasureBestRate(transfer, file);
+                WriteRow(
+                    name,
+                    FormatNumber(datagramSize),
+                    FormatMegabytes(rate),
+                    FormatRatio(rate / plain),
+                    FormatRatio(rate / batched)
+                );
+            }
+        }
+
+        using var classic = new InProcessTransfer(CreateFolder("there"), isClassic: true);
+        WriteRow(
+            "stop-and-wait",
+            "1024",
+            FormatMegabytes(MeasureBestRate(classic, CreateRandomFile("small", ClassicFileSize))),
+            "",
+            ""
+        );
+    }
+
+    /// <summary>Through networks that lose, delay and reorder.</summary>
+    /// <param name="size">The bytes of the file.</param>
+    /// <param name="timeLimit">
+    /// How long one transfer by the others may take; what has arrived by then tells their rate.
+    /// </param>
+    /// <param name="includeTftp">Whether the TFTP of the distribution runs, too.</param>
+    public IReadOnlyList<NetworkResult> MeasureNetworks(long size, TimeSpan timeLimit, bool includeTftp)
+    {
+        var results = new List<NetworkResult>();
+        var file = CreateRandomFile("network", size);
+        output.WriteLine();
+        WriteRow(
+            "loss",
+            "round trip ms",
+            "fast MB/s",
+            "whole",
+            "classic kB/s",
+            "whole",
+            "tftp kB/s",
+            "whole",
+            "fast / tftp"
+        );
+        WriteRow("---:", "---:", "---:", "---", "---:", "---", "---:", "---", "---:");
+
+        // Warm-up: the first 50 MB transfers of a process take twice as long, until their code is fully compiled.
+        _ = MeasureFastMode(file, CreateRelayOptionsFactory(loss: 0, roundTripMs: 0));
+        foreach (var loss in LossRates)
+        {
+            foreach (var roundTripMs in RoundTripsMs)
+            {
+                results.Add(MeasureNetwork(file, timeLimit, includeTftp, loss, roundTripMs));
+            }
+        }
+
+        return results;
+    }
+
+    /// <summary>Two transfers at once through a link that is too narrow for them.</summary>
+    public void MeasureFairness()
+    {
+        const long Rate = 20_000_000;
+        var files = new[] { CreateRandomFile("first", 400_000_000), CreateRandomFile("second", 400_000_000) };
+        using var transfer = new InProcessTransfer(CreateFolder("there"));
+        using var relay = new RelayThread(
+            new RelayOptions(AnyLoopbackEndPoint, transfer.ServerEndPoint)
+            {
+                BytesPerSecond = Rate,
+                OneWayDelay = TimeSpan.FromMilliseconds(10),
+                MaxQueueDelay = TimeSpan.FromMilliseconds(20),
+            }
+        );
+        var measurements = new TransferMeasurement[files.Length];
+        var threads = files
+            .Select(
+                (file, i) =>
+                    new Thread(() =>
+                        measurements[i] = transfer.Send(file, relay.LocalEndPoint, TimeSpan.FromSeconds(20), stop)
+                    )
+            )
+            .ToList();
+        threads.ForEach(thread => thread.Start());
+        threads.ForEach(thread => thread.Join());
+        stop.ThrowIfCancellationRequested();
+        var rates = measurements.Select(measurement => measurement.BytesPerSecond).ToList();
+        var fairnessIndex = rates.Sum() * rates.Sum() / (rates.Count * rates.Sum(rate => rate * rate));
+        output.WriteLine();
+        output.WriteLine(
+            string.Create(
+                CultureInfo.InvariantCulture,
+                $"two at once through {Rate / Million:0} MB/s, round trip 20 ms, 20 s: {rates[0] / Million:0.0} and {rates[1] / Million:0.0} MB/s, Jain's index {fairnessIndex:0.000}"
+            )
+        );
+    }
+
+    private static IPEndPoint AnyLoopbackEndPoint => new(IPAddress.Loopback, 0);
+
+    private NetworkResult MeasureNetwork(
+        string file,
+        TimeSpan timeLimit,
+        bool includeTftp,
+        double loss,
+        int roundTripMs
+    )
+    {
+        var createRelayOptions = CreateRelayOptionsFactory(loss, roundTripMs);
+        var fast = MeasureFastMode(file, createRelayOptions);
+        var classic = MeasureThroughRelay(
+            createRelayOptions,
+            new InProcessTransfer(CreateFolder("there"), isClassic: true),
+            file,
+            timeLimit
+        );
+        TransferMeasurement? tftp = includeTftp
+            ? MeasureThroughRelay(createRelayOptions, new TftpTransfer(CreateFolder("tftp")), file, timeLimit)
+            : null;
+        WriteRow(
+            string.Create(CultureInfo.InvariantCulture, $"{loss * 100:0} %"),
+            FormatNumber(roundTripMs),
+            FormatMegabytes(fast.BytesPerSecond),
+            FormatIsComplete(fast),
+            FormatKilobytes(classic.BytesPerSecond),
+            FormatIsComplete(classic),
+            tftp is { } rateResult ? FormatKilobytes(rateResult.BytesPerSecond) : "",
+            tftp is { } completionResult ? FormatIsComplete(completionResult) : "",
+            tftp is { Bytes: > 0 } ratioResult
+                ? string.Create(CultureInfo.InvariantCulture, $"{fast.BytesPerSecond / ratioResult.BytesPerSecond:0}")
+                : ""
+        );
+        return new NetworkResult((int)(loss * 100), roundTripMs, fast, classic, tftp);
+    }
+
+    private static Func<IPEndPoint, RelayOptions> CreateRelayOptionsFactory(double loss, int roundTripMs) =>
+        server => new RelayOptions(AnyLoopbackEndPoint, server)
+        {
+            LossProbability = loss,
+            ReorderProbability = loss / 2,
+            OneWayDelay = TimeSpan.FromMilliseconds(roundTripMs / 2.0),
+        };
+
+    /// <summary>The best rate; whole only when each of them was.</summary>
+    private TransferMeasurement MeasureFastMode(string file, Func<IPEndPoint, RelayOptions> createRelayOptions)
+    {
+        var rounds = Enumerable
+            .Range(0, Rounds)
+            .Select(_ =>
+                MeasureThroughRelay(
+                    createRelayOptions,
+                    new InProcessTransfer(CreateFolder("there")),
+                    file,
+                    FastModeTimeLimit
+                )
+            )
+            .ToList();
+        return rounds.MaxBy(round => round.BytesPerSecond) with
+        {
+            IsComplete = rounds.TrueForAll(round => round.IsComplete),
+        };
+    }
+
+    private TransferMeasurement MeasureThroughRelay(
+        Func<IPEndPoint, RelayOptions> createRelayOptions,
+        ITransferUnderTest transfer,
+        string file,
+        TimeSpan timeLimit
+    )
+    {
+        using (transfer)
+        {
+            using var relay = new RelayThread(createRelayOptions(transfer.ServerEndPoint));
+            var measurement = transfer.Send(file, relay.LocalEndPoint, timeLimit, stop);
+            stop.ThrowIfCancellationRequested();
+            return measurement;
+        }
+    }
+
+    private double MeasureBestRate(InProcessTransfer transfer, string file)
+    {
+        var best = 0.0;
+        for (var round = 0; round < Rounds; round++)
+        {
+            var measurement = transfer.Send(file, transfer.ServerEndPoint, TimeSpan.FromMinutes(5), stop);
+            stop.ThrowIfCancellationRequested();
+            if (!measurement.IsComplete)
+            {
+                throw new InvalidDataException("A file arrived otherwise than it was sent.");
+            }
+
+            best = Math.Max(best, measurement.BytesPerSecond);
+        }
+
+        return best;
+    }
+
+    private string CreateFolder(string name) => Directory.CreateDirectory(Path.Combine(folder, name)).FullName;
+
+    private string CreateRandomFile(string name, long size)
+    {
+        var path = Path.Combine(CreateFolder("here"), name);
+        using var file = File.Create(path);
+        var chunk = RandomNumberGenerator.GetBytes(1 << 20);
+        for (var remaining = size; remaining > 0; remaining -= chunk.Length)
+        {
+            stop.ThrowIfCancellationRequested();
+            file.Write(chunk, 0, (int)Math.Min(remaining, chunk.Length));
+        }
+
+        return path;
+    }
+
+    private void WriteRow(params string[] cells)
+    {
+        output.WriteLine($"| {string.Join(" | ", cells)} |");
+        output.Flush();
+    }
+
+    private static string FormatNumber(int number) => number.ToString(CultureInfo.InvariantCulture);
+
+    private static string FormatMegabytes(double rate) =>
+        (rate / Million).ToString(rate >= 10 * Million ? "0" : "0.00", CultureInfo.InvariantCulture);
+
+    private static string FormatKilobytes(double rate) => (rate / 1000).ToString("0.0", CultureInfo.InvariantCulture);
+
+    private static string FormatRatio(double ratio) => ratio.ToString("0.00", CultureInfo.InvariantCulture);
+
+    private static string FormatIsComplete(TransferMeasurement measurement) => measurement.IsComplete ? "yes" : "no";
+}

@@ -1,0 +1,157 @@
+using System.Diagnostics;
+using System.Net;
+using System.Net.Sockets;
+using Ordo.CommandLine;
+using Ordo.Workers.Tcp;
+
+namespace Ordo.Workers.Benchmarks;
+
+/// <summary>Clients that ask as fast as they are answered.</summary>
+/// <param name="Connections">How many clients; 1 to <see cref="MaxConnections"/>.</param>
+/// <param name="PipelineDepth">How many numbers each sends before it waits; 1 to <see cref="MaxPipelineDepth"/>.</param>
+/// <param name="Duration">How long it is measured.</param>
+internal sealed record TcpLoadGenerator(int Connections, int PipelineDepth, TimeSpan Duration)
+{
+    /// <summary>Each is a thread here, and one in the server.</summary>
+    public const int MaxConnections = PrimeServerOptions.MaxWorkers;
+
+    /// <summary>
+    /// So many numbers and answers fit in the kernel's buffers of a socket: the two sides never wait for each other.
+    /// </summary>
+    public const int MaxPipelineDepth = 2048;
+
+    /// <summary>Each answer takes microseconds; a client that waits so long is not served at all.</summary>
+    private const int ReceiveTimeoutMs = 5000;
+
+    /// <summary>Measures a server in this process that has a worker for each client.</summary>
+    /// <returns>Answers a second.</returns>
+    public async Task<double> RunInProcessAsync(CancellationToken stop)
+    {
+        var options = new PrimeServerOptions(new IPEndPoint(IPAddress.Loopback, 0))
+        {
+            WorkerCount = Math.Max(Connections, PrimeServerOptions.MinWorkers),
+        };
+        using var server = PrimeServer.Listen(options, static _ => { });
+        using var stopServer = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        var serverTask = RunOnThread(() => server.Run(stopServer.Token));
+        try
+        {
+            return await RunAsync(new HostAndPort($"{server.Address.Address}", server.Address.Port), stop);
+        }
+        finally
+        {
+            await stopServer.CancelAsync();
+            await serverTask;
+        }
+    }
+
+    /// <summary>Measures a server that has a worker for each client.</summary>
+    /// <returns>Answers a second.</returns>
+    /// <exception cref="SocketException">It is not there.</exception>
+    /// <exception cref="IOException">It left, or gave a wrong answer.</exception>
+    public async Task<double> RunAsync(HostAndPort server, CancellationToken stop)
+    {
+        var batches = new TcpLoadBatches(PipelineDepth);
+        var clients = new List<Socket>(Connections);
+        try
+        {
+            while (clients.Count < Connections)
+            {
+                clients.Add(Connect(server));
+            }
+
+            using var deadline = CancellationTokenSource.CreateLinkedTokenSource(stop);
+            using var stopRegistration = stop.Register(() => clients.ForEach(client => client.Dispose()));
+            var started = 0L;
+            using var startBarrier = new Barrier(Connections, _ =>
+            {
+                started = Stopwatch.GetTimestamp();
+                deadline.CancelAfter(Duration);
+            });
+            var responseCounts = await Task.WhenAll(
+                clients.Select(client =>
+                    RunOnThread(() =>
+                    {
+                        startBarrier.SignalAndWait(stop);
+                        return RunClient(client, batches, deadline.Token);
+                    })
+                )
+            );
+            return responseCounts.Sum() / Stopwatch.GetElapsedTime(started).TotalSeconds;
+        }
+        catch (Exception failure)
+            when (stop.IsCancellationRequested && failure is SocketException or ObjectDisposedException or IOException)
+        {
+            throw new OperationCanceledException(stop);
+        }
+        finally
+        {
+            clients.ForEach(client => client.Dispose());
+        }
+    }
+
+    /// <summary>Asks for one batch at least, and for further ones until it is stopped.</summary>
+    /// <returns>How many answers it had.</returns>
+    private static long RunClient(Socket client, TcpLoadBatches batches, CancellationToken stop)
+    {
+        var received = new byte[batches.MaxResponseBytes];
+        long responseCount = 0;
+        var round = 0;
+        do
+        {
+            var (numbers, expected) = batches[round++];
+            client.Send(numbers);
+            for (var length = 0; length < expected.Length; )
+            {
+                var bytesRead = Receive(client, received.AsSpan(length, expected.Length - length));
+                length += bytesRead > 0 ? bytesRead : throw new IOException("the server closed the connection.");
+            }
+
+            responseCount += received.AsSpan().StartsWith(expected)
+                ? batches.BatchSize
+                : throw new IOException("an answer is wrong.");
+        } while (!stop.IsCancellationRequested);
+
+        return responseCount;
+    }
+
+    private static int Receive(Socket client, Span<byte> buffer)
+    {
+        try
+        {
+            return client.Receive(buffer);
+        }
+        catch (SocketException failure) when (failure.SocketErrorCode is SocketError.TimedOut or SocketError.WouldBlock)
+        {
+            throw new IOException(
+                "a client waits for its turn: the server needs as many --workers as there are --connections.",
+                failure
+            );
+        }
+    }
+
+    private static Socket Connect(HostAndPort server)
+    {
+        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp)
+        {
+            NoDelay = true,
+            ReceiveTimeout = ReceiveTimeoutMs,
+        };
+        try
+        {
+            socket.Connect(server.Host, server.Port);
+            return socket;
+        }
+        catch
+        {
+            socket.Dispose();
+            throw;
+        }
+    }
+
+    private static Task RunOnThread(Action action) =>
+        Task.Factory.StartNew(action, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+
+    private static Task<long> RunOnThread(Func<long> function) =>
+        Task.Factory.StartNew(function, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+}
