@@ -28,18 +28,18 @@ public sealed class OrdoFaults
     }
 
     /// <summary>
-    /// The next calls are refused as a busy cluster refuses them: <c>OrdoNotDoneException</c>, and nothing happens.
+    /// The next calls are refused as a busy cluster refuses them: <c>OrdoUnavailableException</c>, and nothing happens.
     /// </summary>
     /// <param name="count">How many, at least 1.</param>
     public void FailAsUnavailable(int count = 1) => EnqueueFaults(FaultKind.Unavailable, count);
 
     /// <summary>
-    /// The next calls are lost on their way to the cluster: <c>OrdoUnknownException</c>, and nothing happened.
+    /// The next calls are lost on their way to the cluster: <c>OrdoOutcomeUnknownException</c>, and nothing happened.
     /// </summary>
     /// <param name="count">How many, at least 1.</param>
     public void DropRequests(int count = 1) => EnqueueFaults(FaultKind.RequestDropped, count);
 
-    /// <summary>The next calls take effect, and their answers are lost: <c>OrdoUnknownException</c>.</summary>
+    /// <summary>The next calls take effect, and their answers are lost: <c>OrdoOutcomeUnknownException</c>.</summary>
     /// <remarks>With a key, asking again gets the same ids.</remarks>
     /// <param name="count">How many, at least 1.</param>
     public void DropResponses(int count = 1) => EnqueueFaults(FaultKind.ResponseDropped, count);

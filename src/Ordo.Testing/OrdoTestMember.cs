@@ -18,7 +18,7 @@ namespace Ordo.Testing;
 /// await using var ordo = await OrdoTestMember.StartAsync();
 /// var shop = new Shop(ordo.Client);
 /// ordo.Faults.LoseAnswers();
-/// await Assert.ThrowsAsync&lt;OrdoUnknownException&gt;(() =&gt; shop.PlaceOrderAsync("order-1"));
+/// await Assert.ThrowsAsync&lt;OrdoOutcomeUnknownException&gt;(() =&gt; shop.PlaceOrderAsync("order-1"));
 /// Assert.Equal(1, await shop.PlaceOrderAsync("order-1"));
 /// </code>
 /// </example>

@@ -42,7 +42,7 @@ internal static class GrpcServices
 
     public static void Map(IEndpointRouteBuilder routes)
     {
-        // What a call needs on its names, MemberRequests sees to.
+        // What a call needs on its names, GrpcFrontEnd sees to.
         // Messages have their own limit: that of bodies would end a call without saying why.
         routes
             .MapGrpcService<SequencesService>()

@@ -11,7 +11,7 @@ using Ordo.StateMachine;
 namespace Ordo.Server.Grpc;
 
 /// <summary>
-/// One stream of <c>ordo.v1.Sequences/NextStream</c>: each item of each frame becomes a command of its own.
+/// One stream of <c>ordo.v1.Sequences/NextStreamHandler</c>: each item of each frame becomes a command of its own.
 /// </summary>
 /// <remarks>What is answered while a frame of answers is under way travels in the next one.</remarks>
 #pragma warning disable CA1001 // The semaphores hold nothing to give back, and answers may come when the stream has ended.

@@ -11,7 +11,7 @@ internal sealed class ClassicSendLoop(UdpPort port, Peer server, ISenderReporter
 {
     /// <summary>Sends a file. It takes the calling thread.</summary>
     /// <param name="supportsFastMode">
-    /// Whether to show that this sender can do more; the result is <c>PeerIsOrdo</c> if the server can.
+    /// Whether to show that this sender can do more; the result is <c>UpgradeToFastMode</c> if the server can.
     /// </param>
     /// <param name="stop">Ends it; whoever cancels it wakes the port.</param>
     /// <returns>One of the steps that end a transfer.</returns>

@@ -89,7 +89,7 @@ internal static class ReadmeSamples
         }
         catch (OrdoCanceledException canceled) // The request had left.
         {
-            IdRange unusedIds = await canceled.Outcome; // or OrdoNotDoneException, or OrdoUnknownException
+            IdRange unusedIds = await canceled.Outcome; // or OrdoUnavailableException, or OrdoOutcomeUnknownException
             saveUnusedIds(unusedIds);
         }
         catch (OperationCanceledException) // It had not: no id was taken.
@@ -160,7 +160,7 @@ internal static class ReadmeSamples
     )
     {
         #region Messages, and a place kept in a database
-        await foreach (var message in prices.ReadAsync(from: await loadCursor(), cancellationToken)) // new TopicPlace() at first
+        await foreach (var message in prices.ReadAsync(from: await loadCursor(), cancellationToken)) // new TopicCursor() at first
         {
             await using var transaction = await database.BeginTransactionAsync(cancellationToken);
             await processMessage(message, transaction);

@@ -105,7 +105,7 @@ internal sealed class DurabilityChecker
                 );
             }
 
-            return; // What comes before is equal as well: the terms of a log only rise (LogMatching).
+            return; // What comes before is equal as well: the terms of a log only rise (LogMatchingChecker).
         }
     }
 

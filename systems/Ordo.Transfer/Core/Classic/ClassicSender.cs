@@ -64,7 +64,7 @@ internal sealed class ClassicSender
     /// <summary>Prepares the sending of a file.</summary>
     /// <param name="server">Who gets it; datagrams of others are ignored.</param>
     /// <param name="name">
-    /// Its name on the server, at most <c>MaxHeader - MaxAck</c> bytes (<see cref="ClassicCodec"/>).
+    /// Its name on the server, at most <c>MaxHeaderSize - MaxAckSize</c> bytes (<see cref="ClassicCodec"/>).
     /// </param>
     /// <param name="supportsFastMode">Whether to show that this sender can do more than the classic protocol.</param>
     public ClassicSender(Peer server, string name, long totalSize, bool supportsFastMode)
