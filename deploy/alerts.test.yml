@@ -9,7 +9,7 @@ tests:
       - { series: 'ordo_running{job="ordo", instance="a"}', values: "1x200" }
       - { series: 'ordo_leader{job="ordo", instance="a"}', values: "1x200" }
       - { series: 'ordo_leader_changes_total{job="ordo", instance="a"}', values: "1x200" }
-      - { series: 'ordo_disk_has_room{job="ordo", instance="a"}', values: "1x200" }
+      - { series: 'ordo_disk_has_free_space{job="ordo", instance="a"}', values: "1x200" }
       - { series: 'ordo_disk_free_bytes{job="ordo", instance="a"}', values: "9e9-1000x200" }
       - { series: 'ordo_quota_used_percent{job="ordo", instance="a"}', values: "79x200" }
       - { series: 'ordo_commit_index{job="ordo", instance="a"}', values: "0+300000x200" }
@@ -17,7 +17,7 @@ tests:
       - { series: 'ordo_build_info{job="ordo", instance="a", version="1"}', values: "1x200" }
       - { series: 'ordo_build_info{job="ordo", instance="b", version="1"}', values: "1x200" }
       - { series: 'ordo_request_duration_seconds_count{job="ordo", instance="a", operation="next"}', values: "0+10000x200" }
-      - { series: 'ordo_request_duration_seconds_count{job="ordo", instance="a", operation="next", error_type="not-done"}', values: "0+99x200" }
+      - { series: 'ordo_request_duration_seconds_count{job="ordo", instance="a", operation="next", error_type="unavailable"}', values: "0+99x200" }
       - { series: 'ordo_flush_duration_seconds_bucket{job="ordo", instance="a", le="0.1"}', values: "0+1000x200" }
       - { series: 'ordo_flush_duration_seconds_bucket{job="ordo", instance="a", le="+Inf"}', values: "0+1000x200" }
       - { series: 'ordo_certificate_expiry_seconds{job="ordo", instance="a"}', values: "1300000x200" }
@@ -32,7 +32,7 @@ tests:
       - { alertname: OrdoMemberBehind, eval_time: 90m }
       - { alertname: OrdoQuotaAlmostUsed, eval_time: 90m }
       - { alertname: OrdoCertificateExpires, eval_time: 90m }
-      - { alertname: OrdoVersionsDiffer, eval_time: 90m }
+      - { alertname: OrdoVersionMismatch, eval_time: 90m }
 
   - name: Everything hurts
     interval: 30s
@@ -40,13 +40,13 @@ tests:
       - { series: 'up{job="ordo", instance="b"}', values: "0x200" }
       - { series: 'ordo_leader{job="ordo", instance="a"}', values: "0x200" }
       - { series: 'ordo_leader_changes_total{job="ordo", instance="a"}', values: "0+1x200" }
-      - { series: 'ordo_disk_has_room{job="ordo", instance="a"}', values: "0x200" }
+      - { series: 'ordo_disk_has_free_space{job="ordo", instance="a"}', values: "0x200" }
       - { series: 'ordo_disk_free_bytes{job="ordo", instance="a"}', values: "15e9-50e6x200" }
       - { series: 'ordo_quota_used_percent{job="ordo", instance="a"}', values: "90x200" }
       - { series: 'ordo_commit_index{job="ordo", instance="a"}', values: "0+300000x200" }
       - { series: 'ordo_lag_entries{job="ordo", instance="a", member="2"}', values: "102000x200" }
       - { series: 'ordo_request_duration_seconds_count{job="ordo", instance="a", operation="next"}', values: "0+1000x200" }
-      - { series: 'ordo_request_duration_seconds_count{job="ordo", instance="a", operation="next", error_type="unknown"}', values: "0+20x200" }
+      - { series: 'ordo_request_duration_seconds_count{job="ordo", instance="a", operation="next", error_type="outcome-unknown"}', values: "0+20x200" }
       - { series: 'ordo_flush_duration_seconds_bucket{job="ordo", instance="a", le="0.1"}', values: "0+900x200" }
       - { series: 'ordo_flush_duration_seconds_bucket{job="ordo", instance="a", le="0.25"}', values: "0+1000x200" }
       - { series: 'ordo_flush_duration_seconds_bucket{job="ordo", instance="a", le="+Inf"}', values: "0+1000x200" }
@@ -72,8 +72,8 @@ tests:
       - { series: 'ordo_build_info{job="ordo", instance="a", version="1"}', values: "1x400" }
       - { series: 'ordo_build_info{job="ordo", instance="b", version="2"}', values: "1x400" }
     alert_rule_test:
-      - { alertname: OrdoVersionsDiffer, eval_time: 23h }
-      - alertname: OrdoVersionsDiffer
+      - { alertname: OrdoVersionMismatch, eval_time: 23h }
+      - alertname: OrdoVersionMismatch
         eval_time: 25h
         exp_alerts:
           - exp_labels: { job: ordo, severity: ticket }

@@ -34,7 +34,7 @@ groups:
 
       - alert: OrdoRequestsFail
         expr: |
-          sum by (job, instance) (rate(ordo_request_duration_seconds_count{error_type=~"not-done|unknown"}[5m]))
+          sum by (job, instance) (rate(ordo_request_duration_seconds_count{error_type=~"unavailable|outcome-unknown"}[5m]))
             > 0.01 * sum by (job, instance) (rate(ordo_request_duration_seconds_count[5m]))
         for: 5m
         labels: { severity: page }
@@ -43,7 +43,7 @@ groups:
           action: "The answers say why in one sentence, and so does the log of the member."
 
       - alert: OrdoDiskFull
-        expr: ordo_disk_has_room == 0
+        expr: ordo_disk_has_free_space == 0
         for: 1m
         labels: { severity: page }
         annotations:
@@ -90,7 +90,7 @@ groups:
           summary: "The certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}."
           action: "Put a new one in the place of the files that tls:certificate and tls:key name: members take it without a restart."
 
-      - alert: OrdoVersionsDiffer
+      - alert: OrdoVersionMismatch
         expr: count by (job) (count by (job, version) (ordo_build_info)) > 1
         for: 1d
         labels: { severity: ticket }

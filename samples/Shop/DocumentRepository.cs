@@ -7,14 +7,14 @@ namespace Shop;
 internal sealed class DocumentRepository(SqliteConnection connection, SqliteTransaction? transaction)
 {
     private const string SelectDocumentsSql =
-        "SELECT number, date, order_id, customer, cents, takes_back FROM documents";
+        "SELECT number, date, order_id, customer, cents, credited_invoice FROM documents";
 
     /// <summary>The invoice of an order, or the credit note that takes it back.</summary>
     public Document? Find(string orderId, bool isCreditNote) =>
         Query(
-                $"{SelectDocumentsSql} WHERE order_id = $order AND (takes_back IS NOT NULL) = $credit",
+                $"{SelectDocumentsSql} WHERE order_id = $order AND (credited_invoice IS NOT NULL) = $isCreditNote",
                 ("$order", orderId),
-                ("$credit", isCreditNote)
+                ("$isCreditNote", isCreditNote)
             )
             .SingleOrDefault();
 
@@ -23,14 +23,17 @@ internal sealed class DocumentRepository(SqliteConnection connection, SqliteTran
     /// </summary>
     public void MarkAbandoned(string orderId)
     {
-        using var command = CreateCommand("INSERT OR IGNORE INTO given_up VALUES ($order)", ("$order", orderId));
+        using var command = CreateCommand(
+            "INSERT OR IGNORE INTO abandoned_orders VALUES ($order)",
+            ("$order", orderId)
+        );
         command.ExecuteNonQuery();
     }
 
     public bool IsAbandoned(string orderId)
     {
         using var command = CreateCommand(
-            "SELECT EXISTS (SELECT 1 FROM given_up WHERE order_id = $order)",
+            "SELECT EXISTS (SELECT 1 FROM abandoned_orders WHERE order_id = $order)",
             ("$order", orderId)
         );
         return (long)command.ExecuteScalar()! == 1;
@@ -47,13 +50,13 @@ internal sealed class DocumentRepository(SqliteConnection connection, SqliteTran
     )
     {
         using var command = CreateCommand(
-            "INSERT INTO documents VALUES ($number, $date, $order, $customer, $cents, $takesBack)",
+            "INSERT INTO documents VALUES ($number, $date, $order, $customer, $cents, $creditedInvoice)",
             ("$number", issued.Number),
             ("$date", issued.Date.ToString("O", CultureInfo.InvariantCulture)),
             ("$order", orderId),
             ("$customer", customer),
             ("$cents", cents),
-            ("$takesBack", (object?)creditedInvoice ?? DBNull.Value)
+            ("$creditedInvoice", (object?)creditedInvoice ?? DBNull.Value)
         );
         command.ExecuteNonQuery();
         return new Document(issued.Number, issued.Date, orderId, customer, cents, creditedInvoice);

@@ -35,12 +35,12 @@ internal sealed record Order(string Id, string Customer, long Cents)
 /// <param name="OrderId">The order it is for.</param>
 /// <param name="Customer">Who ordered.</param>
 /// <param name="Cents">What it costs; below 0 for a credit note.</param>
-/// <param name="TakesBack">The number of the invoice that a credit note takes back; null for an invoice.</param>
+/// <param name="CreditedInvoice">The number of the invoice that a credit note takes back; null for an invoice.</param>
 internal sealed record Document(
     string Number,
     DateOnly Date,
     string OrderId,
     string Customer,
     long Cents,
-    string? TakesBack
+    string? CreditedInvoice
 );

@@ -13,9 +13,9 @@ internal sealed class ShopDatabase : IDisposable
         using var connection = OpenConnection();
         using var command = connection.CreateCommand();
         command.CommandText = """
-            CREATE TABLE IF NOT EXISTS documents (number TEXT PRIMARY KEY, date TEXT NOT NULL, order_id TEXT NOT NULL, customer TEXT NOT NULL, cents INTEGER NOT NULL, takes_back TEXT);
-            CREATE TABLE IF NOT EXISTS given_up (order_id TEXT PRIMARY KEY);
-            CREATE UNIQUE INDEX IF NOT EXISTS one_of_each ON documents (order_id, takes_back IS NOT NULL);
+            CREATE TABLE IF NOT EXISTS documents (number TEXT PRIMARY KEY, date TEXT NOT NULL, order_id TEXT NOT NULL, customer TEXT NOT NULL, cents INTEGER NOT NULL, credited_invoice TEXT);
+            CREATE TABLE IF NOT EXISTS abandoned_orders (order_id TEXT PRIMARY KEY);
+            CREATE UNIQUE INDEX IF NOT EXISTS documents_by_order_and_kind ON documents (order_id, credited_invoice IS NOT NULL);
             """;
         command.ExecuteNonQuery();
     }

@@ -3,8 +3,8 @@ using Ordo.Client;
 namespace Worker;
 
 /// <summary>
-/// Takes a ticket number every now and then and prints it: <c>Every</c> (default one second) and <c>Count</c> (default
-/// without end) come from the configuration.
+/// Takes a ticket number every now and then and prints it: <c>Interval</c> (default one second) and <c>Count</c>
+/// (default without end) come from the configuration.
 /// </summary>
 internal sealed partial class TicketPrinter(
     IOrdoClient ordo,
@@ -14,7 +14,7 @@ internal sealed partial class TicketPrinter(
 ) : BackgroundService
 {
     private readonly ISequence _tickets = ordo.GetSequence("tickets");
-    private readonly TimeSpan _interval = configuration.GetValue("Every", TimeSpan.FromSeconds(1));
+    private readonly TimeSpan _interval = configuration.GetValue("Interval", TimeSpan.FromSeconds(1));
     private readonly int _count = configuration.GetValue("Count", int.MaxValue);
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
@@ -65,7 +65,7 @@ internal sealed partial class TicketPrinter(
             LogUnusedTicket(outcome);
             return false;
         }
-        catch (OrdoUnavailableException failure) when (failure is not OrdoRejectedException)
+        catch (OrdoUnavailableException failure)
         {
             LogFailed(failure.Message);
             return false;

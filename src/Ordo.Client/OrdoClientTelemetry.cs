@@ -24,7 +24,7 @@ public static class OrdoClientTelemetry
         "Calls that ended otherwise; the tag outcome says how."
     );
     private static readonly Counter<long> RetryCount = Meter.CreateCounter<long>(
-        "ordo.client.repeats",
+        "ordo.client.retries",
         "{request}",
         "Requests of all kinds that were sent once more."
     );
@@ -107,10 +107,10 @@ public static class OrdoClientTelemetry
     private static string GetOutcomeTag(Exception failure) =>
         failure switch
         {
-            OrdoRejectedException => "refused",
-            OrdoUnavailableException => "not-done",
-            OrdoOutcomeUnknownException => "unknown",
-            OperationCanceledException => "cancelled",
+            OrdoRejectedException => "rejected",
+            OrdoUnavailableException => "unavailable",
+            OrdoOutcomeUnknownException => "outcome-unknown",
+            OperationCanceledException => "canceled",
             _ => "failed",
         };
 }

@@ -2,19 +2,22 @@ namespace Ordo.Client;
 
 /// <summary>A call that did not get what it asked for.</summary>
 /// <remarks>
-/// With <see cref="OrdoUnavailableException"/> nothing happened; with <see cref="OrdoOutcomeUnknownException"/> it may have.
+/// There are three main kinds of failure, and none derives from another. After <see cref="OrdoRejectedException"/>,
+/// nothing happened and a retry fails again. After <see cref="OrdoUnavailableException"/>, nothing happened and a retry
+/// may succeed. After <see cref="OrdoOutcomeUnknownException"/>, the call may have taken effect.
 /// </remarks>
 /// <param name="message">A sentence that says what to do.</param>
 public abstract class OrdoException(string message, Exception? innerException = null)
     : Exception(message, innerException);
 
 /// <summary>Nothing happened, and nothing of the call will take effect later: asking again is safe.</summary>
-public class OrdoUnavailableException(string message, Exception? innerException = null)
+public sealed class OrdoUnavailableException(string message, Exception? innerException = null)
     : OrdoException(message, innerException);
 
 /// <summary>Nothing happened, and the same call is refused again until something else changes.</summary>
+/// <remarks>A handler for <see cref="OrdoUnavailableException"/> does not catch this exception.</remarks>
 public sealed class OrdoRejectedException(OrdoErrorCode errorCode, string message, Exception? innerException = null)
-    : OrdoUnavailableException(message, innerException)
+    : OrdoException(message, innerException)
 {
     /// <summary>Why.</summary>
     public OrdoErrorCode ErrorCode { get; } = errorCode;
@@ -90,6 +93,7 @@ public sealed class OrdoResultExpiredException(long offset, string message) : Or
 /// A read cannot continue at its cursor. The messages were trimmed, the topic was recreated or restored, or the offset
 /// is beyond the end of the topic.
 /// </summary>
+/// <remarks>A retry at the same cursor does not help. Continue from <see cref="ResumeCursor"/>.</remarks>
 /// <param name="checkpointOffset">See <see cref="CheckpointOffset"/>.</param>
 /// <param name="resumeCursor">See <see cref="ResumeCursor"/>.</param>
 /// <param name="message">A sentence that says what to do.</param>
@@ -98,7 +102,7 @@ public sealed class OrdoOffsetOutOfRangeException(
     TopicCursor resumeCursor,
     string message,
     Exception? innerException = null
-) : OrdoUnavailableException(message, innerException)
+) : OrdoException(message, innerException)
 {
     /// <summary>The offset of the newest checkpoint, to go on from its state; 0 when there is none.</summary>
     public long CheckpointOffset { get; } = checkpointOffset;
@@ -126,7 +130,8 @@ public sealed class OrdoCanceledException(Task<IdRange> outcome, CancellationTok
 {
     /// <summary>Completes with the ids that were given and that nobody has; nobody need look at it.</summary>
     /// <remarks>
-    /// Fails with <see cref="OrdoUnavailableException"/> when none were given, or with <see cref="OrdoOutcomeUnknownException"/>.
+    /// Fails with <see cref="OrdoUnavailableException"/> or <see cref="OrdoRejectedException"/> when none were given,
+    /// or with <see cref="OrdoOutcomeUnknownException"/>.
     /// </remarks>
     public Task<IdRange> Outcome { get; } = outcome;
 }

@@ -120,11 +120,11 @@ internal sealed class RemoteSequence(OrdoClient client, string name, bool mustEx
             Name = Name,
             Format = format.Format,
             Period = format.Period == NumberPeriod.Never ? "" : format.Period.ToString().ToLowerInvariant(),
-            YearBegins = format.YearStart,
+            YearStart = format.YearStart,
             Chronological = format.IsChronological,
             Start = format.Start,
             KeyRetentionMs = (long)(format.KeyRetention?.TotalMilliseconds ?? 0),
-            Starts = { format.PeriodStartIds.ToDictionary() },
+            PeriodStartIds = { format.PeriodStartIds.ToDictionary() },
         };
         var reply = await client
             .Writer.WriteAsync(

@@ -63,7 +63,7 @@ public sealed partial class RaftMachine
     /// <remarks>
     /// False when this member does not lead, or the change before is not committed yet: it may be offered again.
     /// </remarks>
-    /// <param name="command">It begins with the <see cref="Membership"/>.</param>
+    /// <param name="command">It begins with the <see cref="Raft.Membership"/>.</param>
     public bool TryProposeMembershipChange(MemberId origin, ReadOnlyMemory<byte> command)
     {
         if (

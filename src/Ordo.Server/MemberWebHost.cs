@@ -147,12 +147,12 @@ internal sealed class MemberWebHost(
         }
 
         meter.CreateObservableCounter(
-            "ordo.connections.refused",
+            "ordo.connections.rejected",
             () => limits.RejectedCount,
             description: "Connections closed because their port had as many as it takes."
         );
         meter.CreateObservableCounter(
-            "ordo.connections.silent",
+            "ordo.connections.timed_out",
             () => apiPort.TimedOutCount,
             description: "Connections to the API port closed because they did not begin to speak in time."
         );

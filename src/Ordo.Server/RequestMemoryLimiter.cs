@@ -17,7 +17,7 @@ internal sealed class RequestMemoryLimiter(long maxBytes)
     public const int SmallBodyBytes = 16 * 1024;
 
     public static readonly Problem BusyProblem = Problem.Unavailable(
-        "not-done",
+        "unavailable",
         "Busy: too many large requests are in progress at this member. Retry after a moment."
     );
 

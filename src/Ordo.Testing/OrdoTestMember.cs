@@ -17,7 +17,7 @@ namespace Ordo.Testing;
 /// <code>
 /// await using var ordo = await OrdoTestMember.StartAsync();
 /// var shop = new Shop(ordo.Client);
-/// ordo.Faults.LoseAnswers();
+/// ordo.Faults.DropResponses();
 /// await Assert.ThrowsAsync&lt;OrdoOutcomeUnknownException&gt;(() =&gt; shop.PlaceOrderAsync("order-1"));
 /// Assert.Equal(1, await shop.PlaceOrderAsync("order-1"));
 /// </code>

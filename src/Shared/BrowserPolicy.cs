@@ -14,7 +14,7 @@ internal sealed record BrowserRejection(string Code, string Message);
 /// <para>
 /// A page has two ways in. It can send a cross-origin request, which <see cref="CheckOrigin"/> rejects. It can also
 /// point its own DNS name at the server (DNS rebinding). The browser then treats the server as the page's own origin,
-/// and only the <c>SimulatedHost</c> header reveals the attack, which <see cref="CheckHost"/> rejects.
+/// and only the <c>Host</c> header reveals the attack, which <see cref="CheckHost"/> rejects.
 /// </para>
 /// <para>Both checks run for every request. They do not allocate for a request that no browser sent.</para>
 /// </remarks>
@@ -89,7 +89,7 @@ internal sealed class BrowserPolicy
         }
     }
 
-    /// <summary>Checks the <c>SimulatedHost</c> header, and returns null if the request may proceed.</summary>
+    /// <summary>Checks the <c>Host</c> header, and returns null if the request may proceed.</summary>
     public BrowserRejection? CheckHost(HttpRequest request)
     {
         var name = WithoutPort(request.Headers.Host.ToString());

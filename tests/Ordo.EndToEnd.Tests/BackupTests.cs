@@ -193,10 +193,16 @@ public sealed class BackupTests
             2,
             "'invoices' twice"
         );
-        (await RestoreAsync("ordo.backup", "new", "--as-is", "--advance", "2")).AssertSingleError(2, "not both");
+        (await RestoreAsync("ordo.backup", "new", "--assume-complete", "--advance", "2")).AssertSingleError(
+            2,
+            "not both"
+        );
         Assert.False(Directory.Exists(Path.Combine(cluster.Folder, "new")));
         (await RestoreAsync("ordo.backup", "ordo-data")).AssertSingleError(1, "'ordo-data' is in use");
-        (await cluster.RunOrdoAsync("seq", "release")).AssertSingleError(2, "--above NAME=ID, --advance N or --as-is");
+        (await cluster.RunOrdoAsync("seq", "release")).AssertSingleError(
+            2,
+            "--above NAME=ID, --advance N or --assume-complete"
+        );
         (await cluster.RunOrdoAsync("backup", "ordo.backup", "--keep", "3")).AssertSingleError(2, "want a directory");
         (
             await TestProcess.RunOrdoAsync(

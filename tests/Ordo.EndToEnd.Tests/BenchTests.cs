@@ -63,7 +63,7 @@ public sealed class BenchTests
             )
         );
         Assert.All(members, member => Assert.NotEqual("tmpfs", member.GetProperty("fileSystem").GetString()));
-        Assert.Empty(report.GetProperty("faults").EnumerateArray());
+        Assert.Empty(report.GetProperty("violations").EnumerateArray());
         Assert.True(
             report.GetProperty("checkedIds").GetInt64() >= results.Sum(result => result.GetProperty("ids").GetDouble())
         );
@@ -281,5 +281,5 @@ public sealed class BenchTests
     private static JsonElement ParseJson(string line) => JsonDocument.Parse(line).RootElement;
 
     private static (int Callers, string? Target) GetScenario(JsonElement result) =>
-        (result.GetProperty("callers").GetInt32(), result.GetProperty("at").GetString());
+        (result.GetProperty("callers").GetInt32(), result.GetProperty("target").GetString());
 }

@@ -24,7 +24,7 @@ public sealed class CompletionTests
     [InlineData("ordo next invoices --c", "--count")]
     [InlineData("ordo next --w", "--watch")]
     [InlineData("ordo completion ", "bash pwsh zsh")]
-    [InlineData("ordo serve --until", "")]
+    [InlineData("ordo serve --exit", "")]
     [InlineData("ordo nothing", "")]
     public async Task Bash_completes_commands_and_options(string line, string expected)
     {

@@ -37,9 +37,9 @@ public sealed class DemoTests
         var kill = Assert.Single(report.GetProperty("kills").EnumerateArray());
         Assert.NotEqual(kill.GetProperty("member").GetInt32(), kill.GetProperty("leader").GetInt32());
         Assert.True(kill.GetProperty("longestWaitMs").GetDouble() > 0);
-        Assert.True(kill.GetProperty("gapMs").GetDouble() > 0 && kill.GetProperty("readyMs").GetDouble() > 0);
+        Assert.True(kill.GetProperty("failoverMs").GetDouble() > 0 && kill.GetProperty("recoveryMs").GetDouble() > 0);
         Assert.True(report.GetProperty("ids").GetInt32() > 12);
-        Assert.Equal(JsonValueKind.Null, report.GetProperty("fault").ValueKind);
+        Assert.Equal(JsonValueKind.Null, report.GetProperty("violation").ValueKind);
     }
 
     [Fact]

@@ -13,25 +13,27 @@ public sealed partial class DocumentedCommandsTests
     private const string BenchmarksCommand = "dotnet run -c Release --project tools/Ordo.Benchmarks --";
     private const string Prompt = "Type 'get' to trigger get_id() or 'quit' to exit: ";
 
-    /// <summary>The pages with commands that a reader types one after the other, from a new cluster on.</summary>
+    /// <summary>
+    /// The pages whose commands run in order against a new cluster. Pages that are joined by a space share one cluster,
+    /// which shows that the quick start does not conflict with the guides that a reader follows next.
+    /// </summary>
     public static TheoryData<string> Pages =>
         [
-            "README.md",
+            "README.md docs/CLI.md docs/NUMBERS.md",
             "CONTRIBUTING.md",
-            "docs/NUMBERS.md",
             .. Directory
-                .GetFiles(Path.Combine(Repository.Root, "docs", "moving"), "*.md")
+                .GetFiles(Path.Combine(Repository.Root, "docs", "migration"), "*.md")
                 .Select(page => Path.GetRelativePath(Repository.Root, page)),
         ];
 
     [Theory]
     [MemberData(nameof(Pages))]
-    public async Task Every_documented_command_succeeds_and_prints_the_documented_output(string page)
+    public async Task Every_documented_command_succeeds_and_prints_the_documented_output(string pages)
     {
         using var folder = new TemporaryFolder();
         File.CreateSymbolicLink(Path.Combine(folder.Path, "ordo"), Repository.OrdoExecutable);
         await using var terminal = new TerminalSession(folder.Path, MemberPorts.AllocateBasePort(3));
-        var blocks = ReadShellBlocks(page).ToList();
+        var blocks = pages.Split(' ').SelectMany(ReadShellBlocks).ToList();
         if (
             !blocks
                 .SelectMany(block => block.Commands)
@@ -57,7 +59,7 @@ public sealed partial class DocumentedCommandsTests
             }
         }
 
-        Assert.True(commandCount >= 3, $"{page} has {commandCount} commands to try.");
+        Assert.True(commandCount >= 3, $"{pages} has {commandCount} commands to try.");
     }
 
     [Theory]
@@ -152,14 +154,14 @@ public sealed partial class DocumentedCommandsTests
         let lines = block.Groups["commands"].Value.Split('\n').Select(line => CommentRegex().Replace(line, "").Trim())
         select (
             (IReadOnlyList<string>)[.. lines.Where(line => line.Length > 0)],
-            block.Groups["shown"].Value.TrimEnd('\n')
+            block.Groups["output"].Value.TrimEnd('\n')
         );
 
     /// <summary>Without what differs from day to day.</summary>
     private static string MaskTimestamps(string text) => TimestampRegex().Replace(text, "TIME");
 
     [GeneratedRegex(
-        @"^```sh\n(?<commands>.*?)^```\n(\n```\n(?<shown>.*?)^```$)?",
+        @"^```sh\n(?<commands>.*?)^```\n(\n```\n(?<output>.*?)^```$)?",
         RegexOptions.Multiline | RegexOptions.Singleline | RegexOptions.ExplicitCapture,
         RegexDefaults.TimeoutMs
     )]
@@ -171,7 +173,7 @@ public sealed partial class DocumentedCommandsTests
     [GeneratedRegex(@"\d{4}-\d\d-\d\dT[\d:.]+Z", RegexOptions.None, RegexDefaults.TimeoutMs)]
     private static partial Regex TimestampRegex();
 
-    [GeneratedRegex(@"localhost:74(?<rest>\d\d)", RegexOptions.ExplicitCapture, RegexDefaults.TimeoutMs)]
+    [GeneratedRegex(@"localhost:74(?<offset>\d\d)", RegexOptions.ExplicitCapture, RegexDefaults.TimeoutMs)]
     private static partial Regex DefaultPortRegex();
 
     [GeneratedRegex(@"--seconds \d+", RegexOptions.None, RegexDefaults.TimeoutMs)]
@@ -224,7 +226,7 @@ public sealed partial class DocumentedCommandsTests
             }
 
             var localCommand = DefaultPortRegex()
-                .Replace(command, match => $"localhost:{basePort + int.Parse(match.Groups["rest"].Value)}");
+                .Replace(command, match => $"localhost:{basePort + int.Parse(match.Groups["offset"].Value)}");
             var inputLines = expectedOutput
                 .Split('\n')
                 .Where(line => line.StartsWith(Prompt, StringComparison.Ordinal))

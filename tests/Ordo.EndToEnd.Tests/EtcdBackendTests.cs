@@ -112,7 +112,7 @@ public sealed class EtcdBackendTests
     public async Task Up_bootstraps_on_etcd_and_resumes_after_a_restart()
     {
         await using var etcd = await EtcdTestCluster.StartAsync();
-        await using var cluster = await OrdoUpCluster.StartAsync(3, "--order", "etcd", "--etcd", etcd.Addresses);
+        await using var cluster = await OrdoUpCluster.StartAsync(3, "--backend", "etcd", "--etcd", etcd.Addresses);
         Assert.Equal(["1"], await cluster.GetOutputAsync("next", Sequence));
         Assert.Equal(["1"], await cluster.GetOutputAsync("topic", "publish", "news", "hello"));
         Assert.NotEmpty(await etcd.RunEtcdctlAsync("get", "--prefix", "--keys-only", "ordo/log/"));
@@ -314,10 +314,9 @@ public sealed class EtcdBackendTests
     public async Task Invalid_address_or_prefix_is_rejected_before_anything_is_written()
     {
         using var folder = new TemporaryFolder();
-        (await TestProcess.RunOrdoAsync(folder.Path, "up", "--order", "etcd", "--etcd", "localhost")).AssertSingleError(
-            2,
-            "--etcd is 'localhost'; allowed: host:port"
-        );
+        (
+            await TestProcess.RunOrdoAsync(folder.Path, "up", "--backend", "etcd", "--etcd", "localhost")
+        ).AssertSingleError(2, "--etcd is 'localhost'; allowed: host:port");
         Assert.Empty(Directory.GetFileSystemEntries(folder.Path));
         await using var cluster = await OrdoServeCluster.StartAsync(1, membersToStart: 0);
         foreach (var prefix in new[] { "team", "team/log/" })
@@ -327,7 +326,7 @@ public sealed class EtcdBackendTests
                 "serve",
                 "--member",
                 "1",
-                "--order",
+                "--backend",
                 "etcd",
                 "--etcd",
                 "127.0.0.1:1",
@@ -376,7 +375,7 @@ public sealed class EtcdBackendTests
                 cluster,
                 ("prefix", "team/"),
                 ("user", "ordo:secret"),
-                ("authority", etcd.CertificatePath),
+                ("ca", etcd.CertificatePath),
                 ("certificate", etcd.CertificatePath),
                 ("key", etcd.KeyPath)
             )
@@ -404,10 +403,10 @@ public sealed class EtcdBackendTests
         using var folder = new TemporaryFolder();
         var settings = new Dictionary<string, string>
         {
-            ["Ordo__order"] = "etcd",
+            ["Ordo__backend"] = "etcd",
             ["Ordo__etcd__servers"] = etcd.Addresses,
             ["Count"] = "2",
-            ["Every"] = "00:00:00.01",
+            ["Interval"] = "00:00:00.01",
         };
         string[] arguments = ["--contentRoot", folder.Path];
         Assert.Equal(
@@ -471,11 +470,11 @@ public sealed class EtcdBackendTests
                 "--member",
                 "1",
                 "--set",
-                "order=members",
+                "backend=raft",
                 "--set",
                 "etcd:servers="
             )
-        ).AssertSingleError(1, "comes from an etcd: start it with --order etcd");
+        ).AssertSingleError(1, "comes from an etcd: start it with --backend etcd");
     }
 
     [Fact]
@@ -508,7 +507,7 @@ public sealed class EtcdBackendTests
             $$"""[{"id":1,"address":"127.0.0.1","apiPort":{{basePort}},"peerPort":{{basePort + 1}},"data":"a"},{"id":2,"address":"127.0.0.1","apiPort":{{basePort + 2}},"peerPort":{{basePort + 3}},"data":"b"}]""";
         File.WriteAllText(
             Path.Combine(cluster.Folder, "other.json"),
-            $$"""{"cluster":{"members":{{members}} },"order":"etcd","etcd":{"servers":"{{etcd.Addresses}}"} }"""
+            $$"""{"cluster":{"members":{{members}} },"backend":"etcd","etcd":{"servers":"{{etcd.Addresses}}"} }"""
         );
         var second = await TestProcess.RunOrdoAsync(
             cluster.Folder,

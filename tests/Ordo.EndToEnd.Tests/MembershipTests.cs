@@ -178,7 +178,7 @@ public sealed class MembershipTests
         {
             ["certificate"] = "certs/member.pem",
             ["key"] = "certs/member.key",
-            ["authority"] = "certs/authority.pem",
+            ["ca"] = "certs/ca.pem",
         };
         await File.WriteAllTextAsync(
             Path.Combine(cluster.Folder, "ordo-all.json"),
@@ -187,7 +187,7 @@ public sealed class MembershipTests
         );
         var environment = new Dictionary<string, string>
         {
-            ["SSL_CERT_FILE"] = Path.Combine(cluster.Folder, "certs", "authority.pem"),
+            ["SSL_CERT_FILE"] = Path.Combine(cluster.Folder, "certs", "ca.pem"),
         };
         for (var id = 1; id <= 3; id++)
         {
@@ -208,9 +208,7 @@ public sealed class MembershipTests
         await cluster.KillAsync(1);
         cluster.StartMember(1); // Without its certificate nobody talks to it any more.
         await Eventually.TrueAsync("it is told why", () =>
-            cluster
-                .GetErrorLines(1)
-                .Any(line => line.Contains("speak TLS only: set tls:authority", StringComparison.Ordinal))
+            cluster.GetErrorLines(1).Any(line => line.Contains("speak TLS only: set tls:ca", StringComparison.Ordinal))
         );
     }
 

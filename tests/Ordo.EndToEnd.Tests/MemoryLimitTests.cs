@@ -63,7 +63,7 @@ public sealed class MemoryLimitTests
             using var response = await http.PostAsync("/v1/topics/t/messages", body, cancellation);
             return response.StatusCode == HttpStatusCode.ServiceUnavailable
                 && (await response.Content.ReadAsStringAsync(cancellation)).Contains(
-                    "topics-full",
+                    "topic-quota-exceeded",
                     StringComparison.Ordinal
                 );
         }

@@ -20,7 +20,7 @@ public sealed class RepairTests
             FlipBit(Path.Combine(cluster.GetDataDirectory(corruptMember), FirstSegmentName));
             cluster.StartMember(corruptMember);
             await Eventually.TrueAsync("the directory is set aside", () =>
-                Directory.GetDirectories(cluster.GetDataDirectory(corruptMember), "set-aside-*").Length == 1
+                Directory.GetDirectories(cluster.GetDataDirectory(corruptMember), "quarantine-*").Length == 1
             );
             await cluster.WaitUntilVoterAsync(corruptMember);
             await cluster.WaitUntilReadyAsync(corruptMember);

@@ -25,7 +25,7 @@ public sealed class StatusPageBrowserTests(ChromiumFixture chromium) : IClassFix
         await Expect(page.Locator("#token")).ToBeHiddenAsync();
 
         await page.GetByRole(AriaRole.Link, new() { Name = "registers" }).ClickAsync();
-        await Expect(page.Locator("#names option")).ToHaveCountAsync(1);
+        await Expect(page.Locator("#sequence-names option")).ToHaveCountAsync(1);
     }
 
     [Fact]
@@ -45,7 +45,7 @@ public sealed class StatusPageBrowserTests(ChromiumFixture chromium) : IClassFix
                 async api => {
                   const options = { mode: 'no-cors', referrerPolicy: 'no-referrer' };
                   await fetch(`${api}/sequences/burned/next`, { ...options, method: 'POST' }).catch(() => {});
-                  await fetch(`${api}/topics/news/messages?as=mailer&from=1`, options).catch(() => {});
+                  await fetch(`${api}/topics/news/messages?consumer=mailer&from=1`, options).catch(() => {});
                 }
                 """,
                 $"http://{host}:{port}/v1"

@@ -75,7 +75,7 @@ public sealed class TlsTests
               "tls": {
                 "certificate": "ordo-certs/member.pem",
                 "key": "ordo-certs/member.key",
-                "authority": "ordo-certs/authority.pem"
+                "ca": "ordo-certs/ca.pem"
               },
               "access": { "admin": "{{token}}" }
             }
@@ -109,7 +109,7 @@ public sealed class TlsTests
             new(credentials.ToDictionary())
             {
                 ["ORDO_SERVER"] = $"https://127.0.0.1:{port}",
-                ["SSL_CERT_FILE"] = folder["ordo-certs/authority.pem"],
+                ["SSL_CERT_FILE"] = folder["ordo-certs/ca.pem"],
             };
     }
 }

@@ -52,10 +52,10 @@ public sealed class TopicTests
             Assert.Single(await cluster.GetOutputAsync("topic", "read", "news", "--from", "3", "--json"))
         );
 
-        Assert.Equal(3, (await cluster.GetOutputAsync("topic", "read", "news", "--as", "mailer")).Count);
-        Assert.Empty(await cluster.GetOutputAsync("topic", "read", "news", "--as", "mailer"));
+        Assert.Equal(3, (await cluster.GetOutputAsync("topic", "read", "news", "--consumer", "mailer")).Count);
+        Assert.Empty(await cluster.GetOutputAsync("topic", "read", "news", "--consumer", "mailer"));
         Assert.Equal(["mailer goes on with 3"], await cluster.GetOutputAsync("topic", "move", "news", "mailer", "3"));
-        Assert.Equal(["3\tthree"], await cluster.GetOutputAsync("topic", "read", "news", "--as", "mailer"));
+        Assert.Equal(["3\tthree"], await cluster.GetOutputAsync("topic", "read", "news", "--consumer", "mailer"));
         Assert.Equal(["replicas leave out 2"], await cluster.GetOutputAsync("topic", "skip", "news", "2"));
 
         var output = await cluster.GetOutputAsync("topic", "set", "news", "--max-age", "7d", "--max-messages", "1");

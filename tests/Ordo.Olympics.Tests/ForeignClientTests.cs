@@ -10,7 +10,7 @@ public sealed class ForeignClientTests
     public async Task A_Python_client_passes_every_check(string store)
     {
         await using var olympics = new NoRaffleFixture(frontEnds: 3, "--store", store, "--election_period", "1");
-        await RunScriptAsync(olympics, "games_client.py", checks: 8);
+        await RunScriptAsync(olympics, "olympics_client.py", checks: 8);
     }
 
     [Fact]

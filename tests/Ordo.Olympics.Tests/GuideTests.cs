@@ -21,7 +21,7 @@ public sealed class GuideTests(OlympicsUpFixture olympics) : IClassFixture<Olymp
                 await using var shell = TestProcess.StartShell(olympics.Folder, olympics.ReplaceDefaultPorts(line));
                 result = await shell.WaitForResultAsync();
                 return !result.OutputLines.Any(outputLine =>
-                    outputLine.Contains("No server is there", StringComparison.Ordinal)
+                    outputLine.Contains("No front end is available", StringComparison.Ordinal)
                 );
             });
             Assert.True(

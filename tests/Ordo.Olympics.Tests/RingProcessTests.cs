@@ -33,15 +33,15 @@ public sealed class RingProcessTests
                 olympics.FrontEndAddresses.First(other => other != leader.First),
                 "watch/x"
             );
-            var listed = page?["picture"]?["servers"]?.AsArray() ?? [];
-            return listed.Any(server => (bool)server!["leads"]! && $"{server["address"]}" == address);
+            var listed = page?["status"]?["servers"]?.AsArray() ?? [];
+            return listed.Any(server => (bool)server!["isLeader"]! && $"{server["address"]}" == address);
         }
     }
 
     [Theory]
     [InlineData("--rho 0", "--rho must be 0.000001 to 1000")]
     [InlineData("--delta 1 --rho 100", "every 0.005 seconds")]
-    [InlineData("--store files --pull_every 1", "Remove --pull_every")]
+    [InlineData("--store files --pull_interval 1", "Remove --pull_interval")]
     public async Task Invalid_options_are_rejected_before_any_server_starts(string options, string message)
     {
         using var folder = new TemporaryFolder();

@@ -89,7 +89,7 @@ public sealed class ServerFailureTests(OlympicsClusterFixture olympics) : IClass
         async Task<long?> GetDeliveredCountAsync() =>
             (long?)
                 (await olympics.CallAsync(olympics.FrontEndAddresses[frontEnd], "watch/x"))
-                    ?["picture"]
+                    ?["status"]
                     ?["orders"]
                     ?[0]
                     ?["count"];

@@ -31,7 +31,7 @@ def fails(reason, server, *arguments):
     assert reason in response.get("message", ""), (arguments, response)
 
 
-def until(condition):
+def wait_until(condition):
     deadline = time.monotonic() + 90
     while not condition():
         assert time.monotonic() < deadline, "timed out"
@@ -40,7 +40,7 @@ def until(condition):
 
 def orders():
     """How many requests each Ordo front end has delivered, and the senders of the latest ones."""
-    return [call(server, "watch", "x")["picture"]["orders"][0] for server in front_ends]
+    return [call(server, "watch", "x")["status"]["orders"][0] for server in front_ends]
 
 
 def all_delivered(count):
@@ -116,7 +116,7 @@ peer = Peer()
 
 
 def calls_from_outside_the_group_are_rejected():
-    until(lambda: all_delivered(0))
+    wait_until(lambda: all_delivered(0))
     fails("not a foreign member", first, "multicastMsg", 5, PID, 5)
     fails("not a foreign member", first, "multicastMsg", 5, 1, 5)
     fails("not a foreign member", first, "multicastAck", 2**63 - 1, 0, 2**63 - 1, second)
@@ -124,17 +124,17 @@ def calls_from_outside_the_group_are_rejected():
     fails("Authentication Failed", first, "joinMulticast", PID, peer.address, "guess")
     fails("already running", first, "joinMulticast", 1, peer.address, secret)
     succeeds(first, "getScore", "Luge")
-    until(lambda: all_delivered(1))
+    wait_until(lambda: all_delivered(1))
 
 
 def delivery_waits_for_the_acknowledgment():
     response = succeeds(first, "joinMulticast", PID, peer.address, secret)
     succeeds(first, "getScore", "Luge")
-    until(lambda: len(peer.delivered) == 1)  # Both front ends have acknowledged, but our acknowledgment has not left.
+    wait_until(lambda: len(peer.delivered) == 1)  # Both front ends have acknowledged, but our acknowledgment has not left.
     assert all_delivered(1)
     peer.joined(response["clock"])  # The response is handled late, as if the multicast had overtaken it.
     peer.may_send.set()
-    until(lambda: all_delivered(2))
+    wait_until(lambda: all_delivered(2))
 
 
 def impossible_timestamps_are_rejected():
@@ -148,20 +148,20 @@ def all_three_deliver_in_the_same_order():
         peer.submit()
         succeeds(first, "getScore", "Luge")
         succeeds(second, "getMedalTally", "Gaul")
-    until(lambda: len(peer.delivered) == 31 and all_delivered(32))
+    wait_until(lambda: len(peer.delivered) == 31 and all_delivered(32))
     senders = [origin for _, origin in peer.delivered]
     assert senders.count(PID) == 10
-    assert all(order["latest"][1:] == senders for order in orders()), (senders, orders())
+    assert all(order["recentSenders"][1:] == senders for order in orders()), (senders, orders())
 
 
 def a_message_to_only_one_front_end_is_relayed_and_its_sender_removed():
     peer.outbox.join()
     timestamp = peer.clock + 1
     succeeds(first, "multicastMsg", timestamp, PID, timestamp)
-    until(lambda: all_delivered(33))
+    wait_until(lambda: all_delivered(33))
     fails("not a foreign member", first, "multicastMsg", timestamp + 1, PID, timestamp + 1)
     succeeds(second, "getScore", "Luge")
-    until(lambda: all_delivered(34))
+    wait_until(lambda: all_delivered(34))
 
 
 for check in [

@@ -40,7 +40,7 @@ internal static class BenchmarkCommands
     public static CliCommand CreateEtcdCommand()
     {
         var members = BenchCommand.CreateMembersOption();
-        var useEtcdBackend = new Option<bool>("--orders")
+        var useEtcdBackend = new Option<bool>("--etcd-backend")
         {
             Description =
                 "Have the same etcd order for the cluster; it has three servers then, whatever --members says.",
@@ -49,7 +49,7 @@ internal static class BenchmarkCommands
             "etcd",
             "Measures a cluster and etcd in turns on the same disk: one id, or one put of a key, for each request.",
             $"{CommandLinePrefix} etcd --callers 1,64,256 --seconds 5",
-            $"{CommandLinePrefix} etcd --orders"
+            $"{CommandLinePrefix} etcd --etcd-backend"
         )
         {
             members,

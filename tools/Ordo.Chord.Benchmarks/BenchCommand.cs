@@ -101,7 +101,7 @@ internal static class BenchCommand
                     {
                         finds = result.Finds.Select(ToJsonObject),
                         saves = result.Puts.Select(ToJsonObject),
-                        healSeconds = result.RecoveryTimes.Select(kill => Math.Round(kill.TotalSeconds, 3)),
+                        recoverySeconds = result.RecoveryTimes.Select(kill => Math.Round(kill.TotalSeconds, 3)),
                     }
                 )
             );

@@ -152,8 +152,8 @@ internal sealed class RingBench(RingBenchOptions options) : IAsyncDisposable
             var ring = await crawler.CrawlAsync(stop);
             if (
                 ring.Nodes.Count == _nodes.Count
-                && ring.Nodes.Sum(node => node.Keys) is { } keys
-                && ring.Nodes.Sum(node => node.Copies) == keys * (copies - 1)
+                && ring.Nodes.Sum(node => node.KeyCount) is { } keys
+                && ring.Nodes.Sum(node => node.ReplicaCount) == keys * (copies - 1)
             )
             {
                 return;

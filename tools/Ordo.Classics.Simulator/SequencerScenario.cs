@@ -6,7 +6,7 @@ namespace Ordo.Classics.Simulator;
 
 /// <summary>Runs the fixed sequencer with one to five servers, while clients request IDs in bursts.</summary>
 /// <remarks>
-/// Servers may lose their disks. In half of the runs, the last server is a foreign one that has no disk at all. The
+/// Servers may lose their disks. In half of the runs, the last server is a legacy one that has no disk at all. The
 /// sequencer keeps its disk, because its counter exists nowhere else.
 /// </remarks>
 internal sealed class SequencerScenario
@@ -192,7 +192,7 @@ internal sealed class SequencerScenario
 
     private void ObserveAcknowledgment(int server, long id)
     {
-        // A foreign server acknowledges several IDs in one message.
+        // A legacy server acknowledges several IDs in one message.
         Check(id <= _lastDeliveredIds[server] + 1 || server == _legacyServer, DeliveryOrderInvariant, () =>
             $"Server {server} delivered {id} after {_lastDeliveredIds[server]}."
         );

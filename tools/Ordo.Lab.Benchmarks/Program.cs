@@ -59,11 +59,11 @@ await MeasureAndPrintAsync("looking back", async () => await TimeAsync(() => See
 
 await MeasureAndPrintAsync("going on from a minute back", async () =>
 {
-    var end = await labPage.EvaluateAsync<double>("() => document.querySelector('#back').max / 1000");
+    var end = await labPage.EvaluateAsync<double>("() => document.querySelector('#timeline').max / 1000");
     await SeekAsync((int)end - 60);
     var elapsedMs = await TimeAsync(async () =>
     {
-        await labPage.EvaluateAsync("() => document.querySelector('[data-all=storm]').click()");
+        await labPage.EvaluateAsync("() => document.querySelector('[data-cluster-fault=storm]').click()");
         await labPage.WaitForURLAsync(url => url.Contains("do=storm", StringComparison.Ordinal));
     });
     await labPage.GotoAsync("about:blank");
@@ -74,7 +74,7 @@ await MeasureAndPrintAsync("going on from a minute back", async () =>
 
 async Task SeekAsync(int second)
 {
-    await labPage.FillAsync("#back", $"{1000 * second}");
+    await labPage.FillAsync("#timeline", $"{1000 * second}");
     await labPage.WaitForFunctionAsync(
         "second => parseFloat(document.querySelector('#now').textContent) === second",
         second

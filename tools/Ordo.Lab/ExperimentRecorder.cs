@@ -66,7 +66,7 @@ internal sealed class ExperimentRecorder
         WriteResponses(json);
         if (Experiment.Violation is { } violation)
         {
-            json.WriteStartObject("broken");
+            json.WriteStartObject("violation");
             json.WriteString("checker", violation.Checker);
             json.WriteString("message", violation.Message);
             json.WriteEndObject();
@@ -112,7 +112,7 @@ internal sealed class ExperimentRecorder
     {
         json.WriteStartObject();
         json.WriteString(
-            "is",
+            "status",
             host.Process is null ? "down"
                 : host.Process.IsPaused ? "frozen"
                 : member is null ? "starting"
@@ -162,7 +162,7 @@ internal sealed class ExperimentRecorder
 
     private void WriteResponses(Utf8JsonWriter json)
     {
-        json.WriteStartArray("answers");
+        json.WriteStartArray("responses");
         foreach (var (member, text, time) in _responses)
         {
             json.WriteStartArray();
@@ -188,12 +188,12 @@ internal sealed class ExperimentRecorder
         message switch
         {
             AppendRequest => "entries",
-            AppendAccepted or AppendRejected => "stored",
+            AppendAccepted or AppendRejected => "ack",
             PreVoteRequest or VoteRequest or TimeoutNow => "vote",
             PreVoteReply or VoteReply => "voted",
             ForwardedCommands or ForwardRejected => "command",
             SnapshotChunk or SnapshotProgress => "snapshot",
-            _ => "beat",
+            _ => "heartbeat",
         };
 
     private static string? FormatResponse(Command command, AttemptOutcome outcome, in CommandResult result)

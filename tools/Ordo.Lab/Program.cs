@@ -48,7 +48,7 @@ internal static partial class Program
     /// <summary>Goes to an instant that was seen before, from one before it.</summary>
     /// <param name="faults">All up to there.</param>
     [JSExport]
-    internal static void Return(double timeMicroseconds, string faults)
+    internal static void ReplayTo(double timeMicroseconds, string faults)
     {
         _recorder!.Experiment.ScheduleFaults(ParseFaults(faults));
         _recorder.RunWithoutRecording(new Instant((long)timeMicroseconds));

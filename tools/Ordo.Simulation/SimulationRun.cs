@@ -62,12 +62,12 @@ internal sealed class SimulationRun
             && world.Counters.Operations >= SimulationWorld.MinOperations
             && faults.Values.Sum() >= 8
             && faults.Count >= 4
-            && faults.Keys.Any(name => name is "leader killed" or "leader without power" or "new leaders crash")
+            && faults.Keys.Any(name => name is "leader killed" or "leader power loss" or "new leaders crash")
             && world.Counters.ProcessStarts > world.Members.Count;
         return isSufficient
             ? null
             : new InvariantViolationException(
-                "TooTame",
+                "MinimumCoverage",
                 $"{world.Counters.Operations} operations, {faults.Values.Sum()} faults of {faults.Count} kinds"
             );
     }

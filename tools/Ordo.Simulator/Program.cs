@@ -3,12 +3,12 @@ using Ordo.Simulator;
 return args switch
 {
     ["simulate", .. var rest] => SimulateCommand.Run(rest),
-    ["planted", .. var rest] => InjectedBugsCommand.Run(rest, Console.Out),
+    ["injected-bugs", .. var rest] => InjectedBugsCommand.Run(rest, Console.Out),
     _ => PrintUsage(),
 };
 
 static int PrintUsage()
 {
-    Console.Error.WriteLine("Ordo.Simulator: expected `simulate` or `planted`; docs/SIMULATOR.md says more.");
+    Console.Error.WriteLine("Ordo.Simulator: expected `simulate` or `injected-bugs`; docs/SIMULATOR.md says more.");
     return 2;
 }

@@ -20,19 +20,19 @@ internal static class BenchCommand
             1,
             100_000
         );
-        var gridSize = CliOptions.NumberOption(
-            "--grid-size",
+        var networkFileSize = CliOptions.NumberOption(
+            "--network-file-size",
             "The file of the networks, in million bytes. Default 20.",
             1,
             10_000
         );
         var timeLimit = CliOptions.SecondsOption(
-            "--limit",
+            "--time-limit",
             "How long one transfer by the slow protocols may take; what has arrived by then tells their rate. Default 20.",
             1,
             3_600
         );
-        var peer = new Option<bool>("--peer")
+        var peer = new Option<bool>("--tftp")
         {
             Description = "Measure the TFTP of the distribution beside it, through the same networks.",
         };
@@ -56,11 +56,11 @@ internal static class BenchCommand
             "bench",
             "Measures transfers: over the loopback beside what UDP alone carries, through a relay that loses 0, 1, 5 and 20 % at round trips of 0, 20 and 100 ms, and two at once through a narrow one.",
             "dotnet run -c Release --project tools/Ordo.Transfer.Benchmarks --",
-            "dotnet run -c Release --project tools/Ordo.Transfer.Benchmarks -- --peer --only networks"
+            "dotnet run -c Release --project tools/Ordo.Transfer.Benchmarks -- --tftp --only networks"
         )
         {
             size,
-            gridSize,
+            networkFileSize,
             timeLimit,
             peer,
             directory,
@@ -78,7 +78,7 @@ internal static class BenchCommand
                 if (part is null or "networks")
                 {
                     var cells = bench.MeasureNetworks(
-                        (parseResult.GetValue(gridSize) ?? 20) * (long)Million,
+                        (parseResult.GetValue(networkFileSize) ?? 20) * (long)Million,
                         parseResult.GetValue(timeLimit) ?? TimeSpan.FromSeconds(20),
                         parseResult.GetValue(peer)
                     );

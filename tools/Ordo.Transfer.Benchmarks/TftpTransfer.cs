@@ -100,7 +100,7 @@ internal sealed class TftpTransfer : ITransferUnderTest
         if (path is null)
         {
             throw new CommandException(
-                $"'{program}' is missing: install the packages tftp-hpa and tftpd-hpa, or leave out --peer."
+                $"'{program}' is missing: install the packages tftp-hpa and tftpd-hpa, or leave out --tftp."
             );
         }
 

@@ -42,14 +42,14 @@ internal sealed class TransferBenchmark(string folder, TextWriter output, Cancel
     {
         var file = CreateRandomFile("loopback", size);
         var key = new TransferKey(RandomNumberGenerator.GetBytes(32));
-        WriteRow("over the loopback", "datagram", "MB/s", "of a plain blast", "of a batched blast");
+        WriteRow("over the loopback", "datagram", "MB/s", "of raw UDP", "of batched raw UDP");
         WriteRow("---", "---:", "---:", "---:", "---:");
         foreach (var datagramSize in (int[])[EthernetDatagramSize, 8_952, Udp.UdpPort.MaxDatagramSize])
         {
             var plain = RawUdpBaseline.MeasureThroughput(datagramSize, isBatched: false);
             var batched = RawUdpBaseline.MeasureThroughput(datagramSize, isBatched: true);
-            WriteRow("plain blast", FormatNumber(datagramSize), FormatMegabytes(plain), "1.00", "");
-            WriteRow("batched blast", FormatNumber(datagramSize), FormatMegabytes(batched), "", "1.00");
+            WriteRow("raw UDP", FormatNumber(datagramSize), FormatMegabytes(plain), "1.00", "");
+            WriteRow("raw UDP, batched", FormatNumber(datagramSize), FormatMegabytes(batched), "", "1.00");
             foreach (var (name, secret) in ((string, TransferKey?)[])[("fast", null), ("fast, with a key", key)])
             {
                 using var transfer = new InProcessTransfer(
@@ -93,11 +93,11 @@ internal sealed class TransferBenchmark(string folder, TextWriter output, Cancel
             "loss",
             "round trip ms",
             "fast MB/s",
-            "whole",
+            "complete",
             "classic kB/s",
-            "whole",
+            "complete",
             "tftp kB/s",
-            "whole",
+            "complete",
             "fast / tftp"
         );
         WriteRow("---:", "---:", "---:", "---", "---:", "---", "---:", "---", "---:");

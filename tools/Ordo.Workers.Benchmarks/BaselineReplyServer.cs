@@ -19,7 +19,7 @@ internal sealed class BaselineReplyServer : IDisposable
         var socket = new ZmqSocket(_context, ZmqSocketType.Reply);
         socket.Bind("tcp://127.0.0.1:*");
         Endpoint = socket.GetLastEndpoint();
-        _thread = new Thread(() => RunReplyLoop(socket)) { IsBackground = true, Name = "bare reply" };
+        _thread = new Thread(() => RunReplyLoop(socket)) { IsBackground = true, Name = "baseline reply server" };
         _thread.Start();
     }
 

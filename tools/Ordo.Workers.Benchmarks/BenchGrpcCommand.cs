@@ -78,7 +78,7 @@ internal static class BenchGrpcCommand
             );
             output.WriteLine(
                 json
-                    ? JsonSerializer.Serialize(new { answersPerSecond = Math.Round(perSecond) })
+                    ? JsonSerializer.Serialize(new { responsesPerSecond = Math.Round(perSecond) })
                     : string.Create(CultureInfo.InvariantCulture, $"{perSecond:F0} answers/s over one stream")
             );
             return 0;

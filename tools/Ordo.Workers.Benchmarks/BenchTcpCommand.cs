@@ -96,7 +96,7 @@ internal static class BenchTcpCommand
                     {
                         connections = load.Connections,
                         depth = load.PipelineDepth,
-                        answersPerSecond = Math.Round(perSecond),
+                        responsesPerSecond = Math.Round(perSecond),
                     }
                 )
                 : $"tcp: {perSecond:F0} answers/s over {load.Connections} connections, {load.PipelineDepth} numbers at a time"

@@ -48,7 +48,7 @@ internal static class BenchZmqCommand
         if (isJson)
         {
             Console.Out.WriteLine(
-                $$"""{"barePerSecond":{{baseline:F0}},"brokerPerSecond":{{broker:F0}},"ratio":{{broker / baseline:F3}}}"""
+                $$"""{"baselinePerSecond":{{baseline:F0}},"brokerPerSecond":{{broker:F0}},"ratio":{{broker / baseline:F3}}}"""
             );
             return 0;
         }

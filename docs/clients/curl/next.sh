@@ -8,29 +8,29 @@ call_s=8   # how long one member may take; it gives its own word after 5 s at mo
 
 # Asks one member after the other and prints the answer's body. $1 whether it may be asked again when it may have happened, $2 method, $3 path, the rest to curl.
 call() {
-  local turn=0 repeatable=$1 method=$2 path=$3 in_doubt=no until=$((SECONDS + limit_s)) answer status body
+  local index=0 repeatable=$1 method=$2 path=$3 in_doubt=no until=$((SECONDS + limit_s)) response status body
   shift 3
   while ((SECONDS < until)); do
     # Some proxies refuse a POST that does not say how long its body is: -d '' says that there is none.
     # The status, which is 000 when there was no answer, and what curl ended with stand on a line of their own behind the body.
-    answer=$(curl -s --max-time "$call_s" -X "$method" -d '' "$@" -w '\n%{http_code} %{exitcode}' "http://${members[turn]}$path") || true
-    body=${answer%$'\n'*} status=${answer##*$'\n'}
+    response=$(curl -s --max-time "$call_s" -X "$method" -d '' "$@" -w '\n%{http_code} %{exitcode}' "http://${members[index]}$path") || true
+    body=${response%$'\n'*} status=${response##*$'\n'}
     case $status in
       2??' 0') printf '%s\n' "$body" && return ;;
-      503* | '000 7') ;; # not done: refused before it was submitted; or nobody took the connection
-      504* | 000* | 2*) in_doubt=yes ;; # unknown: it may have happened, or may still happen; or the answer broke off
-      *) printf 'refused: %s\n' "$body" >&2 && return 2 ;;
+      503* | '000 7') ;; # unavailable: rejected before it was submitted; or nobody took the connection
+      504* | 000* | 2*) in_doubt=yes ;; # outcome unknown: it may have happened, or may still happen; or the answer broke off
+      *) printf 'rejected: %s\n' "$body" >&2 && return 2 ;;
     esac
     if [[ $in_doubt == yes && $repeatable == no ]]; then
       break
     fi
-    turn=$(((turn + 1) % ${#members[@]}))
+    index=$(((index + 1) % ${#members[@]}))
     sleep 0.1
   done
   if [[ $in_doubt == yes ]]; then
-    printf 'Unknown: ask again with the same key. %s\n' "$body" >&2
+    printf 'OutcomeUnknown: ask again with the same key. %s\n' "$body" >&2
   else
-    printf 'NotDone: ask again when you like. %s\n' "$body" >&2
+    printf 'Unavailable: ask again when you like. %s\n' "$body" >&2
   fi
   return 1
 }
@@ -53,8 +53,8 @@ opened=$(call yes POST /v1/sessions)
 session=$(field session <<< "$opened")
 ids=()
 for ((number = 1; number <= ${1:-10}; number++)); do
-  answer=$(call yes POST /v1/sequences/orders/next -H "Ordo-Session: $session" -H "Ordo-Request: $number" -H "Ordo-Lowest-Awaited: $number")
-  ids+=("$(field first <<< "$answer")")
+  response=$(call yes POST /v1/sequences/orders/next -H "Ordo-Session: $session" -H "Ordo-Request: $number" -H "Ordo-Lowest-Awaited: $number")
+  ids+=("$(field first <<< "$response")")
 done
 echo "in a session: ${#ids[@]} ids, ${ids[0]} to ${ids[-1]}"
 call yes DELETE "/v1/sessions/$session" > /dev/null || true # Whether or not: an idle session ends by itself.

@@ -28,18 +28,18 @@ try
 
     await orders.NextAsync(2, idempotencyKey: "order-4711");
 }
-catch (OrdoRejectedException rejection) // Nothing happened, and the same call is refused again.
+catch (OrdoRejectedException rejection) // Nothing happened, and the same call is rejected again.
 {
-    Console.WriteLine($"refused: {rejection.ErrorCode}: {rejection.Message}");
+    Console.WriteLine($"rejected: {rejection.ErrorCode}: {rejection.Message}");
 }
 catch (OrdoUnavailableException failure) // Nothing happened; ask again when you like.
 {
-    await Console.Error.WriteLineAsync($"NotDone: {failure.Message}");
+    await Console.Error.WriteLineAsync($"Unavailable: {failure.Message}");
     return 1;
 }
 catch (OrdoOutcomeUnknownException failure) // It may have happened, or may still happen: ask again with the same key.
 {
-    await Console.Error.WriteLineAsync($"Unknown: {failure.Message}");
+    await Console.Error.WriteLineAsync($"OutcomeUnknown: {failure.Message}");
     return 1;
 }
 

@@ -25,57 +25,57 @@ const (
 )
 
 var (
-	ErrRefused = errors.New("refused") // Nothing happened, and the same call is refused again.
-	ErrNotDone = errors.New("NotDone") // Nothing happened; ask again when you like.
-	ErrUnknown = errors.New("Unknown") // It may have happened, or may still happen: ask again with the same key.
+	ErrRejected       = errors.New("rejected")       // Nothing happened, and the same call is rejected again.
+	ErrUnavailable    = errors.New("Unavailable")    // Nothing happened; ask again when you like.
+	ErrOutcomeUnknown = errors.New("OutcomeUnknown") // It may have happened, or may still happen: ask again with the same key.
 )
 
 var stubs []ordo.SequencesClient
 
-type method[Q, A any] func(ordo.SequencesClient, context.Context, Q, ...grpc.CallOption) (A, error)
+type method[Req, Resp any] func(ordo.SequencesClient, context.Context, Req, ...grpc.CallOption) (Resp, error)
 
 // call asks one member after the other. What may have happened is asked again only if it is repeatable.
-func call[Q, A any](ask method[Q, A], request Q, repeatable bool) (A, error) {
+func call[Req, Resp any](invoke method[Req, Resp], request Req, repeatable bool) (Resp, error) {
 	var failure *status.Status
 	inDoubt := false
-	began := time.Now()
-	for turn := 0; time.Since(began) < limit; turn++ {
+	start := time.Now()
+	for attempt := 0; time.Since(start) < limit; attempt++ {
 		var trailer metadata.MD
 		one, done := context.WithTimeout(context.Background(), oneCall)
-		answer, err := ask(stubs[turn%len(stubs)], one, request, grpc.Trailer(&trailer))
+		response, err := invoke(stubs[attempt%len(stubs)], one, request, grpc.Trailer(&trailer))
 		done()
 		if err == nil {
-			return answer, nil
+			return response, nil
 		}
 		failure = status.Convert(err)
 		reason := strings.Join(trailer.Get("ordo-reason"), "")
-		if reason != "" && reason != "not-done" && reason != "unknown" {
-			return answer, fmt.Errorf("%w: %v (%s): %s", ErrRefused, failure.Code(), reason, failure.Message())
+		if reason != "" && reason != "unavailable" && reason != "outcome-unknown" {
+			return response, fmt.Errorf("%w: %v (%s): %s", ErrRejected, failure.Code(), reason, failure.Message())
 		}
-		// Unavailable is *not done* when the member says so. Without its word it comes from grpc-go: the connection broke, perhaps behind the request.
-		inDoubt = inDoubt || reason != "not-done"
+		// Unavailable means that nothing happened only when the member says so. Without its word it comes from grpc-go: the connection broke, perhaps behind the request.
+		inDoubt = inDoubt || reason != "unavailable"
 		if inDoubt && !repeatable {
 			break
 		}
 		time.Sleep(100 * time.Millisecond)
 	}
-	kind := ErrNotDone
+	kind := ErrUnavailable
 	if inDoubt {
-		kind = ErrUnknown
+		kind = ErrOutcomeUnknown
 	}
-	return *new(A), fmt.Errorf("%w: %v: %s", kind, failure.Code(), failure.Message())
+	return *new(Resp), fmt.Errorf("%w: %v: %s", kind, failure.Code(), failure.Message())
 }
 
 func next(name string, count uint32, key string) (*ordo.NextReply, error) {
 	return call(ordo.SequencesClient.Next, &ordo.NextRequest{Name: name, Count: count, Key: key}, key != "")
 }
 
-// many is a session under way: each request has a number in it, and asked again, over any member, it still counts once.
-type many struct {
-	name                         string
-	session, made, lowest, total uint64
-	waiting                      map[uint64]bool
-	ids                          []int64
+// idStream is a session under way: each request has a number in it, and asked again, over any member, it still counts once.
+type idStream struct {
+	name                               string
+	session, lastNumber, lowest, total uint64
+	pending                            map[uint64]bool
+	ids                                []int64
 }
 
 func nextMany(name string, total uint64) ([]int64, error) {
@@ -83,9 +83,9 @@ func nextMany(name string, total uint64) ([]int64, error) {
 	if err != nil {
 		return nil, err
 	}
-	m := &many{name: name, session: opened.SessionId, lowest: 1, total: total, waiting: map[uint64]bool{}}
-	for turn := 0; len(m.ids) < int(total); turn++ {
-		if err := m.over(stubs[turn%len(stubs)]); errors.Is(err, ErrRefused) {
+	m := &idStream{name: name, session: opened.SessionId, lowest: 1, total: total, pending: map[uint64]bool{}}
+	for attempt := 0; len(m.ids) < int(total); attempt++ {
+		if err := m.runStream(stubs[attempt%len(stubs)]); errors.Is(err, ErrRejected) {
 			return nil, err
 		} else if err != nil {
 			time.Sleep(100 * time.Millisecond) // to the next member, with the same numbers
@@ -95,43 +95,43 @@ func nextMany(name string, total uint64) ([]int64, error) {
 	return m.ids, nil
 }
 
-// over asks over one stream, beginning with what the stream before left open.
-func (m *many) over(stub ordo.SequencesClient) error {
+// runStream asks over one stream, beginning with what the stream before left open.
+func (m *idStream) runStream(stub ordo.SequencesClient) error {
 	context, end := context.WithTimeout(context.Background(), 30*time.Second)
 	defer end()
 	stream, err := stub.NextStream(context)
 	if err != nil {
 		return err
 	}
-	var again []uint64
-	for number := m.lowest; number <= m.made; number++ {
-		if m.waiting[number] {
-			again = append(again, number)
+	var retries []uint64
+	for number := m.lowest; number <= m.lastNumber; number++ {
+		if m.pending[number] {
+			retries = append(retries, number)
 		}
 	}
 	for len(m.ids) < int(m.total) {
-		if frame := m.frame(again); len(frame.Items) > 0 {
+		if frame := m.frame(retries); len(frame.Items) > 0 {
 			if err := stream.Send(frame); err != nil {
 				return err
 			}
 		}
-		answers, err := stream.Recv()
+		responses, err := stream.Recv()
 		if err != nil {
 			return err
 		}
-		again = nil
-		for _, item := range answers.Items {
+		retries = nil
+		for _, item := range responses.Items {
 			switch {
 			case codes.Code(item.Code) == codes.OK:
-				delete(m.waiting, item.Number)
+				delete(m.pending, item.Number)
 				m.ids = append(m.ids, item.First)
-			case item.Reason == "not-done" || item.Reason == "unknown":
-				again = append(again, item.Number)
+			case item.Reason == "unavailable" || item.Reason == "outcome-unknown":
+				retries = append(retries, item.Number)
 			default:
-				return fmt.Errorf("%w: %s: %s", ErrRefused, item.Reason, item.Detail)
+				return fmt.Errorf("%w: %s: %s", ErrRejected, item.Reason, item.Detail)
 			}
 		}
-		if len(again) > 0 {
+		if len(retries) > 0 {
 			time.Sleep(100 * time.Millisecond)
 		}
 	}
@@ -139,17 +139,17 @@ func (m *many) over(stub ordo.SequencesClient) error {
 }
 
 // frame is what to ask next: some again, and new ones as far as the window goes.
-func (m *many) frame(again []uint64) *ordo.NextFrame {
-	for m.lowest <= m.made && !m.waiting[m.lowest] {
+func (m *idStream) frame(retries []uint64) *ordo.NextFrame {
+	for m.lowest <= m.lastNumber && !m.pending[m.lowest] {
 		m.lowest++
 	}
-	for m.made < m.total && m.made+1 < m.lowest+window {
-		m.made++
-		m.waiting[m.made] = true
-		again = append(again, m.made)
+	for m.lastNumber < m.total && m.lastNumber+1 < m.lowest+window {
+		m.lastNumber++
+		m.pending[m.lastNumber] = true
+		retries = append(retries, m.lastNumber)
 	}
-	frame := &ordo.NextFrame{SessionId: m.session, LowestAwaited: m.lowest}
-	for _, number := range again {
+	frame := &ordo.NextFrame{SessionId: m.session, LowestPending: m.lowest}
+	for _, number := range retries {
 		frame.Items = append(frame.Items, &ordo.NextItem{Number: number, Name: m.name})
 	}
 	return frame
@@ -177,9 +177,9 @@ func run(total uint64) error {
 	if err != nil {
 		return err
 	}
-	lowest, highest, different := ids[0], ids[0], map[int64]bool{}
+	lowest, highest, distinct := ids[0], ids[0], map[int64]bool{}
 	for _, id := range ids {
-		different[id] = true
+		distinct[id] = true
 		if id < lowest {
 			lowest = id
 		}
@@ -187,8 +187,8 @@ func run(total uint64) error {
 			highest = id
 		}
 	}
-	fmt.Printf("over a stream: %d ids, %d to %d\n", len(different), lowest, highest)
-	if _, err = next("orders", 2, "order-4711"); !errors.Is(err, ErrRefused) {
+	fmt.Printf("over a stream: %d ids, %d to %d\n", len(distinct), lowest, highest)
+	if _, err = next("orders", 2, "order-4711"); !errors.Is(err, ErrRejected) {
 		return err
 	}
 	fmt.Println(err)

@@ -24,31 +24,31 @@ public final class Next {
     static final int WINDOW = 1000; // requests under way on the stream; a session takes 1024
     static final List<ManagedChannel> channels = new ArrayList<>();
 
-    /** Nothing happened, and the same call is refused again. */
-    static final class Refused extends RuntimeException { Refused(String message) { super(message); } }
+    /** Nothing happened, and the same call is rejected again. */
+    static final class Rejected extends RuntimeException { Rejected(String message) { super(message); } }
 
     /** Nothing happened; ask again when you like. */
-    static final class NotDone extends RuntimeException { NotDone(String message) { super(message); } }
+    static final class Unavailable extends RuntimeException { Unavailable(String message) { super(message); } }
 
     /** It may have happened, or may still happen: ask again with the same key. */
-    static final class Unknown extends RuntimeException { Unknown(String message) { super(message); } }
+    static final class OutcomeUnknown extends RuntimeException { OutcomeUnknown(String message) { super(message); } }
 
     /** Asks one member after the other. What may have happened is asked again only if it is repeatable. */
-    static <T> T call(boolean repeatable, Function<SequencesBlockingStub, T> ask) throws InterruptedException {
+    static <T> T call(boolean repeatable, Function<SequencesBlockingStub, T> invoke) throws InterruptedException {
         long until = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(LIMIT_MS);
         boolean inDoubt = false;
         Status failure = Status.UNKNOWN;
-        for (int turn = 0; System.nanoTime() < until; turn++) {
+        for (int attempt = 0; System.nanoTime() < until; attempt++) {
             try {
-                return ask.apply(SequencesGrpc.newBlockingStub(channel(turn)).withDeadlineAfter(CALL_MS, TimeUnit.MILLISECONDS));
+                return invoke.apply(SequencesGrpc.newBlockingStub(channel(attempt)).withDeadlineAfter(CALL_MS, TimeUnit.MILLISECONDS));
             } catch (StatusRuntimeException error) {
                 failure = error.getStatus();
                 String reason = error.getTrailers() == null ? null : error.getTrailers().get(REASON);
-                if (reason != null && !reason.equals("not-done") && !reason.equals("unknown")) {
-                    throw new Refused(failure.getCode() + " (" + reason + "): " + failure.getDescription());
+                if (reason != null && !reason.equals("unavailable") && !reason.equals("outcome-unknown")) {
+                    throw new Rejected(failure.getCode() + " (" + reason + "): " + failure.getDescription());
                 }
-                // UNAVAILABLE is *not done* when the member says so. Without its word it comes from grpc-java: the connection broke, perhaps behind the request.
-                inDoubt |= !"not-done".equals(reason);
+                // UNAVAILABLE means that nothing happened only when the member says so. Without its word it comes from grpc-java: the connection broke, perhaps behind the request.
+                inDoubt |= !"unavailable".equals(reason);
             }
             if (inDoubt && !repeatable) {
                 break;
@@ -56,7 +56,7 @@ public final class Next {
             Thread.sleep(100);
         }
         String message = failure.getCode() + ": " + failure.getDescription();
-        throw inDoubt ? new Unknown(message) : new NotDone(message);
+        throw inDoubt ? new OutcomeUnknown(message) : new Unavailable(message);
     }
 
     static NextReply next(String name, int count, String key) throws InterruptedException {
@@ -65,113 +65,113 @@ public final class Next {
     }
 
     /** Ids one by one over a stream. Each request has a number in a session: asked again, over any member, it still counts once. */
-    static final class Many {
+    static final class IdStream {
         final String name;
         final int total;
         final long session;
         final List<Long> ids = new ArrayList<>();
-        final TreeSet<Long> waiting = new TreeSet<>();
-        long made;
+        final TreeSet<Long> pending = new TreeSet<>();
+        long lastNumber;
 
-        Many(String name, int total) throws InterruptedException {
+        IdStream(String name, int total) throws InterruptedException {
             this.name = name;
             this.total = total;
             session = call(true, stub -> stub.openSession(OpenSessionRequest.getDefaultInstance())).getSessionId();
         }
 
-        List<Long> take() throws InterruptedException {
-            for (int turn = 0; !over(turn); turn++) {
+        List<Long> allocate() throws InterruptedException {
+            for (int attempt = 0; !runStream(attempt); attempt++) {
                 Thread.sleep(100); // to the next member, with the same numbers
             }
             try {
                 call(true, stub -> stub.closeSession(CloseSessionRequest.newBuilder().setSessionId(session).build()));
-            } catch (Refused | NotDone | Unknown ignored) {
+            } catch (Rejected | Unavailable | OutcomeUnknown ignored) {
                 // An idle session ends by itself.
             }
             return ids;
         }
 
         /** Asks over one stream, beginning with what the stream before left open. False when it broke. */
-        boolean over(int turn) throws InterruptedException {
-            Answers answers = new Answers();
-            SequencesGrpc.newStub(channel(turn)).withDeadlineAfter(30, TimeUnit.SECONDS).nextStream(answers);
+        boolean runStream(int attempt) throws InterruptedException {
+            ResponseQueue responses = new ResponseQueue();
+            SequencesGrpc.newStub(channel(attempt)).withDeadlineAfter(30, TimeUnit.SECONDS).nextStream(responses);
             try {
-                List<Long> again = new ArrayList<>(waiting);
+                List<Long> retries = new ArrayList<>(pending);
                 while (ids.size() < total) {
-                    NextFrame frame = frame(again);
+                    NextFrame frame = frame(retries);
                     if (frame.getItemsCount() > 0) {
-                        answers.requests.onNext(frame);
+                        responses.requests.onNext(frame);
                     }
-                    Object answer = answers.gathered.take();
-                    if (!(answer instanceof NextReplyFrame)) {
+                    Object response = responses.queue.take();
+                    if (!(response instanceof NextReplyFrame)) {
                         return false;
                     }
-                    again = read((NextReplyFrame) answer);
-                    if (!again.isEmpty()) {
+                    retries = read((NextReplyFrame) response);
+                    if (!retries.isEmpty()) {
                         Thread.sleep(100);
                     }
                 }
                 return true;
             } finally {
-                answers.requests.cancel("done", null);
+                responses.requests.cancel("done", null);
             }
         }
 
         /** What to ask next: some again, and new ones as far as the window goes. */
-        NextFrame frame(List<Long> again) {
-            long lowest = waiting.isEmpty() ? made + 1 : waiting.first();
-            NextFrame.Builder frame = NextFrame.newBuilder().setSessionId(session).setLowestAwaited(lowest);
-            for (long number : again) {
+        NextFrame frame(List<Long> retries) {
+            long lowest = pending.isEmpty() ? lastNumber + 1 : pending.first();
+            NextFrame.Builder frame = NextFrame.newBuilder().setSessionId(session).setLowestPending(lowest);
+            for (long number : retries) {
                 frame.addItems(NextItem.newBuilder().setNumber(number).setName(name));
             }
-            while (made < total && made + 1 < lowest + WINDOW) {
-                waiting.add(++made);
-                frame.addItems(NextItem.newBuilder().setNumber(made).setName(name));
+            while (lastNumber < total && lastNumber + 1 < lowest + WINDOW) {
+                pending.add(++lastNumber);
+                frame.addItems(NextItem.newBuilder().setNumber(lastNumber).setName(name));
             }
             return frame.build();
         }
 
         /** Takes answers; gives what is to be asked again. */
-        List<Long> read(NextReplyFrame answers) {
-            List<Long> again = new ArrayList<>();
-            for (NextItemReply item : answers.getItemsList()) {
+        List<Long> read(NextReplyFrame responses) {
+            List<Long> retries = new ArrayList<>();
+            for (NextItemReply item : responses.getItemsList()) {
                 if (item.getCode() == Status.Code.OK.value()) {
-                    waiting.remove(item.getNumber());
+                    pending.remove(item.getNumber());
                     ids.add(item.getFirst());
-                } else if (item.getReason().equals("not-done") || item.getReason().equals("unknown")) {
-                    again.add(item.getNumber());
+                } else if (item.getReason().equals("unavailable") || item.getReason().equals("outcome-unknown")) {
+                    retries.add(item.getNumber());
                 } else {
-                    throw new Refused(item.getReason() + ": " + item.getDetail());
+                    throw new Rejected(item.getReason() + ": " + item.getDetail());
                 }
             }
-            return again;
+            return retries;
         }
     }
 
     /** The answers of a stream in a queue, and behind them its end. */
-    static final class Answers implements ClientResponseObserver<NextFrame, NextReplyFrame> {
-        final BlockingQueue<Object> gathered = new LinkedBlockingQueue<>();
+    static final class ResponseQueue implements ClientResponseObserver<NextFrame, NextReplyFrame> {
+        final BlockingQueue<Object> queue = new LinkedBlockingQueue<>();
         ClientCallStreamObserver<NextFrame> requests;
 
         public void beforeStart(ClientCallStreamObserver<NextFrame> stream) { requests = stream; }
-        public void onNext(NextReplyFrame frame) { gathered.add(frame); }
-        public void onError(Throwable end) { gathered.add(end); }
-        public void onCompleted() { gathered.add("end"); }
+        public void onNext(NextReplyFrame frame) { queue.add(frame); }
+        public void onError(Throwable end) { queue.add(end); }
+        public void onCompleted() { queue.add("end"); }
     }
 
-    static ManagedChannel channel(int turn) { return channels.get(turn % channels.size()); }
+    static ManagedChannel channel(int attempt) { return channels.get(attempt % channels.size()); }
 
     static void run(int total) throws InterruptedException {
         System.out.println("one: " + next("orders", 1, "").getFirst());
         NextReply ten = next("orders", 10, "");
         System.out.println("ten: " + ten.getFirst() + " to " + ten.getLast());
         System.out.println("by key: " + next("orders", 1, "order-4711").getFirst() + " and again " + next("orders", 1, "order-4711").getFirst());
-        TreeSet<Long> ids = new TreeSet<>(new Many("orders", total).take());
+        TreeSet<Long> ids = new TreeSet<>(new IdStream("orders", total).allocate());
         System.out.println("over a stream: " + ids.size() + " ids, " + ids.first() + " to " + ids.last());
         try {
             next("orders", 2, "order-4711");
-        } catch (Refused refused) {
-            System.out.println("refused: " + refused.getMessage());
+        } catch (Rejected rejected) {
+            System.out.println("rejected: " + rejected.getMessage());
         }
     }
 
@@ -182,7 +182,7 @@ public final class Next {
         }
         try {
             run(arguments.length > 0 ? Integer.parseInt(arguments[0]) : 1000);
-        } catch (NotDone | Unknown failure) {
+        } catch (Unavailable | OutcomeUnknown failure) {
             System.err.println(failure.getClass().getSimpleName() + ": " + failure.getMessage());
             System.exit(1);
         } finally {

@@ -20,30 +20,30 @@ def publish(topic, text, key):
     """Publishes under a key, and so may ask again until somebody answers: it counts once."""
     message = ordo.NewMessage(data=text.encode(), type="text/plain")
     request = topics.PublishRequest(topic=topic, publication=ordo.Publication(messages=[message]), key=key)
-    until, turn = time.monotonic() + LIMIT_S, 0
+    until, attempt = time.monotonic() + LIMIT_S, 0
     while True:
         try:
-            return stubs[turn % len(stubs)].Publish(request, timeout=CALL_S).first
+            return stubs[attempt % len(stubs)].Publish(request, timeout=CALL_S).first
         except grpc.RpcError as error:
-            if reason(error) not in (None, "not-done", "unknown") or time.monotonic() > until:
+            if reason(error) not in (None, "unavailable", "outcome-unknown") or time.monotonic() > until:
                 raise
-        turn += 1
+        attempt += 1
         time.sleep(0.1)
 
 
 def read(topic):
-    """Every message once, in order, and then each new one. The place is the next offset and the topic's id, at whichever member."""
-    place, turn = topics.SubscribeRequest(topic=topic), 0
+    """Every message once, in order, and then each new one. The cursor is the next offset and the topic's id, at whichever member."""
+    cursor, attempt = topics.SubscribeRequest(topic=topic), 0
     while True:
         try:
-            for frame in stubs[turn % len(stubs)].Subscribe(place):
+            for frame in stubs[attempt % len(stubs)].Subscribe(cursor):
                 for message in frame.messages:
                     yield message
-                place.next, place.topic_id = frame.messages[-1].offset + 1, frame.topic_id
+                cursor.next, cursor.topic_id = frame.messages[-1].offset + 1, frame.topic_id
         except grpc.RpcError as error:
-            if reason(error) not in (None, "not-done", "unknown"):
-                raise  # unknown-topic, or history-gone: then the metadata say where to go on.
-        turn += 1
+            if reason(error) not in (None, "unavailable", "outcome-unknown"):
+                raise  # topic-not-found, or offset-out-of-range: then the metadata say where to go on.
+        attempt += 1
         time.sleep(0.1)
 
 

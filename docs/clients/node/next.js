@@ -13,9 +13,9 @@ const LIMIT_MS = 10_000; // how long a call goes on to further members
 const CALL_MS = 8000; // how long one member may take; it gives its own word after 5 s at most
 const WINDOW = 1000; // requests under way on the stream; a session takes 1024
 
-class Refused extends Error {} // Nothing happened, and the same call is refused again.
-class NotDone extends Error {} // Nothing happened; ask again when you like.
-class Unknown extends Error {} // It may have happened, or may still happen: ask again with the same key.
+class Rejected extends Error {} // Nothing happened, and the same call is rejected again.
+class Unavailable extends Error {} // Nothing happened; ask again when you like.
+class OutcomeUnknown extends Error {} // It may have happened, or may still happen: ask again with the same key.
 
 const nameOf = (code) => Object.keys(grpc.status).find((name) => grpc.status[name] === code);
 
@@ -23,24 +23,24 @@ const nameOf = (code) => Object.keys(grpc.status).find((name) => grpc.status[nam
 async function call(method, request, repeatable) {
   const until = Date.now() + LIMIT_MS;
   let failure, inDoubt = false;
-  for (let turn = 0; Date.now() < until; turn++) {
+  for (let attempt = 0; Date.now() < until; attempt++) {
     try {
       const deadline = Date.now() + CALL_MS;
       return await new Promise((done, fail) =>
-        stubs[turn % stubs.length][method](request, { deadline }, (error, reply) => (error ? fail(error) : done(reply))));
+        stubs[attempt % stubs.length][method](request, { deadline }, (error, reply) => (error ? fail(error) : done(reply))));
     } catch (error) {
       failure = error;
     }
     const reason = failure.metadata?.get('ordo-reason')[0];
-    if (reason && reason !== 'not-done' && reason !== 'unknown') {
-      throw new Refused(`${nameOf(failure.code)} (${reason}): ${failure.details}`);
+    if (reason && reason !== 'unavailable' && reason !== 'outcome-unknown') {
+      throw new Rejected(`${nameOf(failure.code)} (${reason}): ${failure.details}`);
     }
-    // UNAVAILABLE is *not done* when the member says so. Without its word it comes from grpc-js: the connection broke, perhaps behind the request.
-    inDoubt ||= reason !== 'not-done';
+    // UNAVAILABLE means that nothing happened only when the member says so. Without its word it comes from grpc-js: the connection broke, perhaps behind the request.
+    inDoubt ||= reason !== 'unavailable';
     if (inDoubt && !repeatable) break;
     await pause(100);
   }
-  throw new (inDoubt ? Unknown : NotDone)(`${nameOf(failure.code)}: ${failure.details}`);
+  throw new (inDoubt ? OutcomeUnknown : Unavailable)(`${nameOf(failure.code)}: ${failure.details}`);
 }
 
 async function next(name, count = 1, key = '') {
@@ -51,37 +51,37 @@ async function next(name, count = 1, key = '') {
 /** Ids one by one over a stream. Each request has a number in a session: asked again, over any member, it still counts once. */
 async function nextMany(name, total) {
   const { session_id } = await call('OpenSession', {}, true);
-  const ids = [], waiting = new Set(); // Sets keep their order: the first is the lowest.
-  let made = 0;
-  for (let turn = 0; ids.length < total; turn++) {
-    let again = [...waiting]; // what the stream before left open
-    const stream = stubs[turn % stubs.length].NextStream({ deadline: Date.now() + 30_000 });
+  const ids = [], pending = new Set(); // Sets keep their order: the first is the lowest.
+  let lastNumber = 0;
+  for (let attempt = 0; ids.length < total; attempt++) {
+    let retries = [...pending]; // what the stream before left open
+    const stream = stubs[attempt % stubs.length].NextStream({ deadline: Date.now() + 30_000 });
     const send = () => {
-      const lowest = waiting.values().next().value ?? made + 1;
-      const items = again.map((number) => ({ number, name }));
-      for (; made < total && made + 1 < lowest + WINDOW; items.push({ number: made, name })) waiting.add(++made);
-      if (items.length > 0) stream.write({ session_id, lowest_awaited: lowest, items });
+      const lowest = pending.values().next().value ?? lastNumber + 1;
+      const items = retries.map((number) => ({ number, name }));
+      for (; lastNumber < total && lastNumber + 1 < lowest + WINDOW; items.push({ number: lastNumber, name })) pending.add(++lastNumber);
+      if (items.length > 0) stream.write({ session_id, lowest_pending: lowest, items });
     };
     try {
       send();
       for await (const reply of stream) {
-        again = [];
+        retries = [];
         for (const item of reply.items) {
           if (item.code === 0) {
-            waiting.delete(Number(item.number));
+            pending.delete(Number(item.number));
             ids.push(BigInt(item.first));
-          } else if (item.reason === 'not-done' || item.reason === 'unknown') {
-            again.push(Number(item.number));
+          } else if (item.reason === 'unavailable' || item.reason === 'outcome-unknown') {
+            retries.push(Number(item.number));
           } else {
-            throw new Refused(`${item.reason}: ${item.detail}`);
+            throw new Rejected(`${item.reason}: ${item.detail}`);
           }
         }
-        if (again.length > 0) await pause(100);
+        if (retries.length > 0) await pause(100);
         if (ids.length === total) break;
         send();
       }
     } catch (error) {
-      if (error instanceof Refused) throw error;
+      if (error instanceof Rejected) throw error;
       await pause(100); // to the next member, with the same numbers
     } finally {
       stream.on('error', () => {}).cancel();
@@ -99,8 +99,8 @@ async function main() {
   const ids = (await nextMany('orders', Number(process.argv[2] ?? 1000))).sort((a, b) => (a < b ? -1 : 1));
   console.log(`over a stream: ${new Set(ids).size} ids, ${ids[0]} to ${ids.at(-1)}`);
   await next('orders', 2, 'order-4711').catch((error) => {
-    if (!(error instanceof Refused)) throw error;
-    console.log(`refused: ${error.message}`);
+    if (!(error instanceof Rejected)) throw error;
+    console.log(`rejected: ${error.message}`);
   });
 }
 

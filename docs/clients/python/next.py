@@ -15,37 +15,37 @@ WINDOW = 1000  # requests under way on the stream; a session takes 1024
 stubs = [sequences_pb2_grpc.SequencesStub(grpc.insecure_channel(member)) for member in MEMBERS]
 
 
-class Refused(Exception):
-    """Nothing happened, and the same call is refused again."""
+class Rejected(Exception):
+    """Nothing happened, and the same call is rejected again."""
 
 
-class NotDone(Exception):
+class Unavailable(Exception):
     """Nothing happened; ask again when you like."""
 
 
-class Unknown(Exception):
+class OutcomeUnknown(Exception):
     """It may have happened, or may still happen: ask again with the same key."""
 
 
 def call(method, request, repeatable):
     """Asks one member after the other. What may have happened is asked again only if it is repeatable."""
     until = time.monotonic() + LIMIT_S
-    failure, in_doubt, turn = None, False, 0
+    failure, in_doubt, attempt = None, False, 0
     while time.monotonic() < until:
         try:
-            return getattr(stubs[turn % len(stubs)], method)(request, timeout=CALL_S)
+            return getattr(stubs[attempt % len(stubs)], method)(request, timeout=CALL_S)
         except grpc.RpcError as error:
             failure = error
         reason = dict(failure.trailing_metadata() or ()).get("ordo-reason")
-        if reason not in (None, "not-done", "unknown"):
-            raise Refused(f"{failure.code().name} ({reason}): {failure.details()}")
-        # UNAVAILABLE is *not done* when the member says so. Without its word it comes from grpc: the connection broke, perhaps behind the request.
-        in_doubt |= reason != "not-done"
+        if reason not in (None, "unavailable", "outcome-unknown"):
+            raise Rejected(f"{failure.code().name} ({reason}): {failure.details()}")
+        # UNAVAILABLE means that nothing happened only when the member says so. Without its word it comes from grpc: the connection broke, perhaps behind the request.
+        in_doubt |= reason != "unavailable"
         if in_doubt and not repeatable:
             break
-        turn += 1
+        attempt += 1
         time.sleep(0.1)
-    raise (Unknown if in_doubt else NotDone)(f"{failure.code().name}: {failure.details()}")
+    raise (OutcomeUnknown if in_doubt else Unavailable)(f"{failure.code().name}: {failure.details()}")
 
 
 def next_ids(name, count=1, key=""):
@@ -56,33 +56,33 @@ def next_ids(name, count=1, key=""):
 def next_many(name, total):
     """Ids one by one over a stream. Each request has a number in a session: asked again, over any member, it still counts once."""
     session = call("OpenSession", ordo.OpenSessionRequest(), repeatable=True).session_id
-    ids, waiting, made, turn = [], set(), 0, 0
+    ids, pending, last_number, attempt = [], set(), 0, 0
     while len(ids) < total:
         frames = queue.SimpleQueue()
-        again = sorted(waiting)  # what the stream before left open
+        retries = sorted(pending)  # what the stream before left open
         try:
-            answers = stubs[turn % len(stubs)].NextStream(iter(frames.get, None), timeout=30)
+            responses = stubs[attempt % len(stubs)].NextStream(iter(frames.get, None), timeout=30)
             while len(ids) < total:
-                lowest = min(waiting, default=made + 1)
-                new = range(made + 1, min(total + 1, lowest + WINDOW))
-                made += len(new)
-                waiting.update(new)
-                items = [ordo.NextItem(number=number, name=name) for number in [*again, *new]]
+                lowest = min(pending, default=last_number + 1)
+                new = range(last_number + 1, min(total + 1, lowest + WINDOW))
+                last_number += len(new)
+                pending.update(new)
+                items = [ordo.NextItem(number=number, name=name) for number in [*retries, *new]]
                 if items:
-                    frames.put(ordo.NextFrame(session_id=session, lowest_awaited=lowest, items=items))
-                again = []
-                for item in next(answers).items:
+                    frames.put(ordo.NextFrame(session_id=session, lowest_pending=lowest, items=items))
+                retries = []
+                for item in next(responses).items:
                     if item.code == 0:
-                        waiting.remove(item.number)
+                        pending.remove(item.number)
                         ids.append(item.first)
-                    elif item.reason in ("not-done", "unknown"):
-                        again.append(item.number)
+                    elif item.reason in ("unavailable", "outcome-unknown"):
+                        retries.append(item.number)
                     else:
-                        raise Refused(f"{item.reason}: {item.detail}")
-                if again:
+                        raise Rejected(f"{item.reason}: {item.detail}")
+                if retries:
                     time.sleep(0.1)
         except (grpc.RpcError, StopIteration):
-            turn += 1  # to the next member, with the same numbers
+            attempt += 1  # to the next member, with the same numbers
             time.sleep(0.1)
         finally:
             frames.put(None)
@@ -93,7 +93,7 @@ def next_many(name, total):
 def close_session(session):
     try:
         call("CloseSession", ordo.CloseSessionRequest(session_id=session), repeatable=True)
-    except (Refused, NotDone, Unknown):
+    except (Rejected, Unavailable, OutcomeUnknown):
         pass  # An idle session ends by itself.
 
 
@@ -106,12 +106,12 @@ def main():
     print(f"over a stream: {len(set(ids))} ids, {min(ids)} to {max(ids)}")
     try:
         next_ids("orders", count=2, key="order-4711")
-    except Refused as refused:
-        print("refused:", refused)
+    except Rejected as rejected:
+        print("rejected:", rejected)
 
 
 if __name__ == "__main__":
     try:
         main()
-    except (NotDone, Unknown) as failure:
+    except (Unavailable, OutcomeUnknown) as failure:
         sys.exit(f"{type(failure).__name__}: {failure}")

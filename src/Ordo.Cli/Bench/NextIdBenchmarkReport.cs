@@ -43,7 +43,7 @@ internal static class NextIdBenchmarkReport
                         residentBytes = member.ResidentBytes,
                     }),
                     checkedIds = result.Series.CheckedIdCount,
-                    faults = result.Series.Violations,
+                    violations = result.Series.Violations,
                 }
             )
         );
@@ -97,8 +97,8 @@ internal static class NextIdBenchmarkReport
         return new
         {
             callers = run.Plan.Callers,
-            at = run.Plan.Target,
-            count = idsPerRequest,
+            target = run.Plan.Target,
+            idsPerRequest,
             idsPerSecond = Round(ids / run.Seconds),
             p50Ms = Round(run.P50Ms),
             p99Ms = Round(run.P99Ms),
@@ -109,7 +109,7 @@ internal static class NextIdBenchmarkReport
             memberBytesPerId = Round(run.MemberUsage.AllocatedBytes / ids),
             clientCpuMicrosPerId = Round(run.ClientCpuTime.TotalMicroseconds / ids),
             clientBytesPerId = Round(run.ClientAllocatedBytes / ids),
-            remarks = run.Warnings,
+            warnings = run.Warnings,
         };
     }
 

@@ -10,7 +10,7 @@ namespace Ordo.Cli.Commands;
 /// <summary><c>ordo access</c>: who may do what.</summary>
 internal static class AccessCommand
 {
-    private static readonly string[] PermissionNames = ["read", "take", "admin"];
+    private static readonly string[] PermissionNames = ["read", "write", "admin"];
 
     public static CliCommand Create() =>
         new("access", "Says who may do what. While there are no users, everybody may do everything.", "ordo access ls")
@@ -62,7 +62,7 @@ internal static class AccessCommand
                 Description = permission switch
                 {
                     "read" => "Look at sequences and topics whose names begin so; '' for all.",
-                    "take" => "Also take ids and publish.",
+                    "write" => "Also take ids and publish.",
                     _ => "Also create, change and remove; on all also change members and users.",
                 },
                 HelpName = "PREFIX",
@@ -82,7 +82,7 @@ internal static class AccessCommand
             "grant",
             "Gives a user rights instead of those it had, and a token.",
             "ordo access grant boss --admin ''",
-            "ordo access grant shop --take shop. --read ''"
+            "ordo access grant shop --write shop. --read ''"
         )
         {
             name,
@@ -100,7 +100,7 @@ internal static class AccessCommand
             if (permissionOptions.All(permission => parsed.GetValue(permission) is null or []))
             {
                 throw new CommandException(
-                    "No permission was given. List all that the user should have with --read, --take or --admin, because they replace the current ones.",
+                    "No permission was given. List all that the user should have with --read, --write or --admin, because they replace the current ones.",
                     CommandException.UsageExitCode
                 );
             }

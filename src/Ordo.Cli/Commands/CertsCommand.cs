@@ -64,12 +64,12 @@ internal static class CertsCommand
             );
             if (
                 subjectName.Length == 0
-                || subjectName == "authority"
+                || subjectName == "ca"
                 || subjectName.AsSpan().IndexOfAnyExcept(AllowedNameChars) >= 0
             )
             {
                 throw new CommandException(
-                    $"The name must be letters, digits, '.', '_' and '-', and not 'authority', which another file is called; it is '{subjectName}'.",
+                    $"The name must be letters, digits, '.', '_' and '-', and not 'ca', which another file is called; it is '{subjectName}'.",
                     CommandException.UsageExitCode
                 );
             }
@@ -111,18 +111,16 @@ internal static class CertsCommand
             if (parsed.GetValue(user) is not null)
             {
                 Console.Out.WriteLine(
-                    $"for the verbs: export ORDO_CERTIFICATE={certificate}.pem ORDO_CERTIFICATE_KEY={certificate}.key SSL_CERT_FILE={Path.Combine(outputDirectory, "authority.pem")}"
+                    $"for the verbs: export ORDO_CERTIFICATE={certificate}.pem ORDO_CERTIFICATE_KEY={certificate}.key SSL_CERT_FILE={Path.Combine(outputDirectory, "ca.pem")}"
                 );
                 return;
             }
 
             Console.Out.WriteLine("for a member, in its ordo.json:");
             Console.Out.WriteLine(
-                $$"""  "tls": { "certificate": "{{certificate}}.pem", "key": "{{certificate}}.key", "authority": "{{Path.Combine(outputDirectory, "authority.pem")}}" }"""
+                $$"""  "tls": { "certificate": "{{certificate}}.pem", "key": "{{certificate}}.key", "ca": "{{Path.Combine(outputDirectory, "ca.pem")}}" }"""
             );
-            Console.Out.WriteLine(
-                $"for the verbs: export SSL_CERT_FILE={Path.Combine(outputDirectory, "authority.pem")}"
-            );
+            Console.Out.WriteLine($"for the verbs: export SSL_CERT_FILE={Path.Combine(outputDirectory, "ca.pem")}");
         });
         return command;
     }
@@ -133,7 +131,7 @@ internal static class CertsCommand
 
     private static X509Certificate2 LoadOrCreateCa(string directory)
     {
-        var (certificate, key) = (Path.Combine(directory, "authority.pem"), Path.Combine(directory, "authority.key"));
+        var (certificate, key) = (Path.Combine(directory, "ca.pem"), Path.Combine(directory, "ca.key"));
         if (File.Exists(certificate) && File.Exists(key))
         {
             return X509Certificate2.CreateFromPemFile(certificate, key);

@@ -86,14 +86,14 @@ internal static class DemoCommand
             new
             {
                 ids = result.IdCount,
-                fault = result.Violation,
+                violation = result.Violation,
                 kills = result.Kills.Select(kill => new
                 {
                     member = kill.KilledMemberId,
-                    gapMs = Math.Round(kill.FailoverTime.TotalMilliseconds, 1),
+                    failoverMs = Math.Round(kill.FailoverTime.TotalMilliseconds, 1),
                     longestWaitMs = Math.Round(kill.LongestWait.TotalMilliseconds, 1),
                     leader = kill.NewLeaderId,
-                    readyMs = Math.Round(kill.RecoveryTime.TotalMilliseconds, 1),
+                    recoveryMs = Math.Round(kill.RecoveryTime.TotalMilliseconds, 1),
                 }),
             }
         );

@@ -4,7 +4,7 @@ using Ordo.StateMachine;
 
 namespace Ordo.Cli.Commands;
 
-/// <summary>The argument that names a sequence, a topic, or a topic's reader.</summary>
+/// <summary>The argument that names a sequence, a topic, or a topic's consumer.</summary>
 internal static class NameArgument
 {
     public static Argument<string> ForSequence(string description) => Create("name", "sequence", description);
@@ -13,12 +13,12 @@ internal static class NameArgument
 
     public static Argument<string> ForUser(string description) => Create("user", "user", description);
 
-    public static Argument<string> ForConsumer(string description) => Create("reader", "reader", description);
+    public static Argument<string> ForConsumer(string description) => Create("consumer", "consumer", description);
 
     /// <summary>What is wrong with the name of a sequence, in one line; null when it can be asked for.</summary>
     public static string? ValidateSequenceName(string? name) => Validate(name, "sequence");
 
-    public static string? ValidateConsumerName(string? name) => Validate(name, "reader");
+    public static string? ValidateConsumerName(string? name) => Validate(name, "consumer");
 
     private static string? Validate(string? name, string kind) =>
         name is "." or ".." // Clients and servers take them out of every URL.

@@ -283,7 +283,7 @@ internal static class RegisterCommands
                         Numbers = reconciliation.NumberCount,
                         Voids = reconciliation.VoidCount,
                         Archived = reconciliation.ArchivedCount,
-                        Older = reconciliation.OlderThanRegisterCount,
+                        OlderThanRegister = reconciliation.OlderThanRegisterCount,
                         reconciliation.Differences,
                     }
                 )
@@ -293,7 +293,7 @@ internal static class RegisterCommands
 
         if (reconciliation.Differences.Count > 0)
         {
-            var table = new TextTable("number", "date", "key", "what");
+            var table = new TextTable("number", "date", "key", "description");
             foreach (var (number, date, key, description) in reconciliation.Differences)
             {
                 table.AddRow(number, date, key, description);

@@ -25,7 +25,7 @@ internal sealed class ReleaseOptions
         1,
         long.MaxValue
     );
-    private readonly Option<bool> _assumeComplete = new("--as-is")
+    private readonly Option<bool> _assumeComplete = new("--assume-complete")
     {
         Description = "Nothing was given since the backup: all others go on as it says.",
     };
@@ -70,7 +70,10 @@ internal sealed class ReleaseOptions
         var (advance, assumeComplete) = (parsed.GetValue(_advance), parsed.GetValue(_assumeComplete));
         if (advance is not null && assumeComplete)
         {
-            throw new CommandException("Give --advance or --as-is, not both.", CommandException.UsageExitCode);
+            throw new CommandException(
+                "Give --advance or --assume-complete, not both.",
+                CommandException.UsageExitCode
+            );
         }
 
         var releases = (parsed.GetValue(_above) ?? [])

@@ -297,7 +297,7 @@ internal static class SeqCommand
             if (releases.Count == 0)
             {
                 throw new CommandException(
-                    "Say how sequences go on: --above NAME=ID, --advance N or --as-is. For new ones: --allow-new-names or --allow-new-periods NAME.",
+                    "Say how sequences go on: --above NAME=ID, --advance N or --assume-complete. For new ones: --allow-new-names or --allow-new-periods NAME.",
                     CommandException.UsageExitCode
                 );
             }
@@ -344,7 +344,7 @@ internal static class SeqCommand
         {
             return client.Send(new ApiRequest("GET", $"/v1/sequences/{name}"));
         }
-        catch (RequestRejectedException rejection) when (rejection.Code == "unknown-sequence")
+        catch (RequestRejectedException rejection) when (rejection.Code == "sequence-not-found")
         {
             return null;
         }

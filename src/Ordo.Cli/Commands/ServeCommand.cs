@@ -33,10 +33,10 @@ internal static class ServeCommand
         {
             Description = "Let a new cluster listen to others without TLS and an admin.",
         };
-        var backend = new Option<string?>("--order")
+        var backend = new Option<string?>("--backend")
         {
-            Description = "Who orders: members (the default), or etcd.",
-            HelpName = "WHO",
+            Description = "The log backend: raft (the default) or etcd.",
+            HelpName = "BACKEND",
         };
         var etcd = new Option<string?>("--etcd") { Description = "The etcd that orders.", HelpName = "HOST:PORT,..." };
         var print = new Option<bool>("--print-config")
@@ -55,7 +55,7 @@ internal static class ServeCommand
             "serve",
             "Runs one member.",
             "ordo serve --config ordo-data/ordo.json --member 2",
-            "ordo serve --config ordo.json --member 2 --bootstrap --order etcd --etcd 10.0.0.1:2379,10.0.0.2:2379"
+            "ordo serve --config ordo.json --member 2 --bootstrap --backend etcd --etcd 10.0.0.1:2379,10.0.0.2:2379"
         )
         {
             config,

@@ -171,13 +171,13 @@ internal static class TopicCommand
     {
         var (name, consumer, offset) = (
             CreateNameArgument(),
-            NameArgument.ForConsumer("The reader, as 'ordo topic read --as' names it."),
-            CreateOffsetArgument("The offset that it reads next; 0 forgets the reader.", min: 0)
+            NameArgument.ForConsumer("The consumer, as 'ordo topic read --consumer' names it."),
+            CreateOffsetArgument("The offset that it reads next; 0 forgets the consumer.", min: 0)
         );
         var (servers, json) = (ServerOption.Create(), CliOptions.JsonOption());
         var command = new CliCommand(
             "move",
-            "Moves a reader, forth or back.",
+            "Moves a consumer, forth or back.",
             "ordo topic move news mailer 17",
             "ordo topic move news mailer 0"
         )
@@ -306,7 +306,7 @@ internal static class TopicCommand
         public Option<long?> MaxAge { get; } = DurationOption.ForMaxAge("How long a message is kept.");
 
         public Option<bool?> RequireCheckpoint { get; } =
-            new("--only-covered")
+            new("--require-checkpoint")
             {
                 Description = "Whether no message goes before a checkpoint stands for it, as replicas need it.",
             };

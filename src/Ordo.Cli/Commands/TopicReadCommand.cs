@@ -30,11 +30,11 @@ internal static class TopicReadCommand
         {
             Description = "Wait for the topic and for new messages, until Ctrl-C.",
         };
-        var consumer = new Option<string>("--as")
+        var consumer = new Option<string>("--consumer")
         {
             Description =
                 "A name under which the place is kept: the next call with it goes on behind what this one printed, whoever read it. Two at once with one name both get everything.",
-            HelpName = "READER",
+            HelpName = "NAME",
             CustomParser = CliOptions.CreateValidatingParser(NameArgument.ValidateConsumerName),
         };
         var servers = ServerOption.Create();
@@ -44,7 +44,7 @@ internal static class TopicReadCommand
             "Prints the messages of a topic: offset, tab and text, one in a line; what is no text in base64. With --json a line is an object, in which such a message has base64 in place of data.",
             "ordo topic read news",
             "ordo topic read news --from 17 --follow",
-            "ordo topic read news --as mailer --json"
+            "ordo topic read news --consumer mailer --json"
         )
         {
             name,
@@ -115,7 +115,7 @@ internal static class TopicReadCommand
                     return topic;
                 }
             }
-            catch (RequestRejectedException rejected) when (waitForTopic && rejected.Code == "unknown-topic")
+            catch (RequestRejectedException rejected) when (waitForTopic && rejected.Code == "topic-not-found")
             {
                 if (isFirstAttempt)
                 {
@@ -168,7 +168,7 @@ internal static class TopicReadCommand
                 $"/v1/topics/{Topic}/messages?limit=1000"
                     + (from is null ? "" : $"&from={from}")
                     + (Follow ? $"&wait={LongPollTimeout}" : "")
-                    + (Consumer is null ? "" : $"&as={Consumer}")
+                    + (Consumer is null ? "" : $"&consumer={Consumer}")
             );
     }
 }

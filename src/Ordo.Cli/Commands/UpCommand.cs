@@ -39,17 +39,17 @@ internal static class UpCommand
             1,
             65_000
         );
-        var backend = new Option<string?>("--order")
+        var backend = new Option<string?>("--backend")
         {
-            Description = "Who orders in a new cluster: members (the default), or etcd.",
-            HelpName = "WHO",
+            Description = "The log backend of a new cluster: raft (the default) or etcd.",
+            HelpName = "BACKEND",
         };
         var etcd = new Option<string?>("--etcd")
         {
             Description = "The etcd that orders in a new cluster.",
             HelpName = "HOST:PORT,...",
         };
-        backend.AcceptOnlyFromAmong("members", "etcd");
+        backend.AcceptOnlyFromAmong("raft", "etcd");
         var processes = new Option<bool>("--processes") { Description = "Run each member in a process of its own." };
         var restart = new Option<bool>("--restart") { Description = "Start a member again when it ends by itself." };
         var json = CliOptions.JsonOption();
@@ -60,7 +60,7 @@ internal static class UpCommand
             "ordo up --members 5 --data /tmp/five --base-port 8400",
             "ordo up --processes --restart",
             "ordo up --members 5 --voters 3",
-            "ordo up --order etcd --etcd 127.0.0.1:2379"
+            "ordo up --backend etcd --etcd 127.0.0.1:2379"
         )
         {
             members,
@@ -78,7 +78,7 @@ internal static class UpCommand
             if ((parsed.GetValue(backend) == "etcd") != (parsed.GetValue(etcd) is not null))
             {
                 throw new CommandException(
-                    "--order etcd and --etcd HOST:PORT belong together.",
+                    "--backend etcd and --etcd HOST:PORT belong together.",
                     CommandException.UsageExitCode
                 );
             }

@@ -1,5 +1,5 @@
 using System.CommandLine;
-using Ordo.Cli.Logs;
+using Ordo.Cli.Wal;
 using Ordo.CommandLine;
 using Ordo.Storage;
 

@@ -98,7 +98,7 @@ internal sealed class LabPage : IDisposable
         {
             if (!File.Exists(Folder + path))
             {
-                StandardError.WriteLine($"building the machine with the defect {bugName}, which takes half a minute");
+                StandardError.WriteLine($"building the lab with injected bug {bugName}, which takes half a minute");
                 await RunBuildAsync(_sourceRoot, [Path.GetDirectoryName(Folder)!, bugName], stop);
             }
         }

@@ -48,7 +48,7 @@ internal sealed class JsonClusterReporter(string dataDirectory) : IClusterReport
                 member = member.Id,
                 reason,
                 restart = restartCommand,
-                againInMs = (long?)restartDelay?.TotalMilliseconds,
+                restartDelayMs = (long?)restartDelay?.TotalMilliseconds,
             }
         );
 

@@ -104,7 +104,7 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
             if (cluster is not null && etcd is not null && etcd != ReadEtcdServers(path))
             {
                 throw new CommandException(
-                    $"'{path}' is a cluster already, which goes on with the order it has: leave --order and --etcd out (etcd:servers can be changed in that file), or give another --data.",
+                    $"'{path}' is a cluster already, which goes on with the backend it has: leave --backend and --etcd out (etcd:servers can be changed in that file), or give another --data.",
                     CommandException.UsageExitCode
                 );
             }

@@ -6,7 +6,7 @@ using Ordo.StateMachine;
 namespace Ordo.Cli.Registers;
 
 /// <summary>One number that a register and a user's own table do not have alike.</summary>
-internal sealed record RegisterDiscrepancy(string Number, string Date, string Key, string What);
+internal sealed record RegisterDiscrepancy(string Number, string Date, string Key, string Description);
 
 /// <summary>
 /// Compares a register with the numbers of documents that its user has: each on one side only is found.

@@ -121,7 +121,7 @@ internal sealed class IdWatchLoop(
             options.Json
                 ? issued.ToJson(json =>
                 {
-                    json.WriteNumber("ms", Math.Round(latency.TotalMilliseconds, 3));
+                    json.WriteNumber("latencyMs", Math.Round(latency.TotalMilliseconds, 3));
                     json.WriteString("member", connections.CurrentMember);
                 })
                 : issued.ToText()

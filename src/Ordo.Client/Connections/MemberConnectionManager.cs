@@ -66,7 +66,7 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
     /// <summary>
     /// Set while no member is trusted: their certificates, or what this program trusts, must change first.
     /// </summary>
-    public OrdoUnavailableException? TrustError { get; private set; }
+    public OrdoException? TrustError { get; private set; }
 
     /// <summary>
     /// Whether a member may be tried within a moment; false when all that are known have just failed.
@@ -352,7 +352,7 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
         }
 
         OrdoClientTelemetry.RecordConnection(FormatAddress(connection.Address));
-        LogConnected((int)description.AnsweredBy, FormatAddress(connection.Address));
+        LogConnected((int)description.ResponderId, FormatAddress(connection.Address));
         return connection;
     }
 

@@ -16,6 +16,7 @@ internal sealed class SessionWriter(UnaryCallInvoker invoker)
     /// <summary>The session, to end it; 0 when there is none.</summary>
     public ulong SessionId { get; private set; }
 
+    /// <exception cref="OrdoRejectedException">The write was rejected and changed nothing.</exception>
     /// <exception cref="OrdoUnavailableException">It was not done.</exception>
     /// <exception cref="OrdoOutcomeUnknownException">It may have been done.</exception>
     public async Task<TReply> WriteAsync<TRequest, TReply>(
@@ -39,7 +40,7 @@ internal sealed class SessionWriter(UnaryCallInvoker invoker)
                     {
                         SessionId = SessionId,
                         Number = _requestNumber,
-                        LowestAwaited = _requestNumber,
+                        LowestPending = _requestNumber,
                     }
                 );
                 var attempts = new AttemptTracker();
@@ -60,7 +61,8 @@ internal sealed class SessionWriter(UnaryCallInvoker invoker)
                         "The session of the request ended while its outcome was not known: it may have been done."
                     );
                 }
-                catch (OrdoUnavailableException failure) when (attempts.IsOutcomeUnknown)
+                catch (OrdoException failure)
+                    when (failure is OrdoUnavailableException or OrdoRejectedException && attempts.IsOutcomeUnknown)
                 {
                     throw new OrdoOutcomeUnknownException(
                         $"The outcome was not seen: it may have been done. {failure.Message}",

@@ -84,6 +84,7 @@ internal sealed class UnaryCallInvoker(
     /// <exception cref="OrdoUnavailableException">
     /// There is none; what failed attempts left open is for the caller to say.
     /// </exception>
+    /// <exception cref="OrdoRejectedException">The request was rejected.</exception>
     public async Task<TReply> InvokeAsync<TRequest, TReply>(
         UnaryRpc<TRequest, TReply> method,
         TRequest request,
@@ -175,6 +176,7 @@ internal sealed class UnaryCallInvoker(
     /// <exception cref="OrdoUnavailableException">
     /// There is none within the time, or another attempt is of no use.
     /// </exception>
+    /// <exception cref="OrdoRejectedException">Access was denied, or the members belong to another cluster.</exception>
     public async Task<MemberConnection?> ConnectAsync(TimeSpan deadline, CancellationToken cancellationToken)
     {
         ObjectDisposedException.ThrowIf(closingToken.IsCancellationRequested, typeof(OrdoClient));
@@ -268,9 +270,7 @@ internal sealed class UnaryCallInvoker(
                 .AsTask()
                 .WaitAsync(remaining, settings.Clock, cancellationToken)
                 .ConfigureAwait(false);
-            return
-                connection is null
-                && ((OrdoException?)connections.ClusterMismatchError ?? connections.TrustError) is { } fatalError
+            return connection is null && (connections.ClusterMismatchError ?? connections.TrustError) is { } fatalError
                 ? throw fatalError
                 : connection;
         }

@@ -22,7 +22,7 @@ internal abstract class CommandDispatcher<TState>
                     ])
                 )!
             : throw new ArgumentException(
-                $"{typeof(TState).Name} must implement IReplicated<TCommand, TResult> once, not {interfaces.Count} times; several commands can be one base type with [JsonDerivedType]."
+                $"{typeof(TState).Name} must implement IReplicatedState<TCommand, TResult> once, not {interfaces.Count} times; several commands can be one base type with [JsonDerivedType]."
             );
     }
 

@@ -39,9 +39,8 @@ public interface IReplica<out TState> : IAsyncDisposable
     TResult Read<TResult>(Func<TState, TResult> query);
 
     /// <summary>Waits until this copy covers everything that was acknowledged anywhere before the call.</summary>
-    /// <exception cref="OrdoUnavailableException">
-    /// No member answered in time, or the replica stands still at a command.
-    /// </exception>
+    /// <exception cref="OrdoRejectedException">The replica is stuck at a command, or access was denied.</exception>
+    /// <exception cref="OrdoUnavailableException">No member answered in time.</exception>
     Task SyncAsync(CancellationToken cancellationToken = default);
 
     /// <summary>
@@ -82,6 +81,9 @@ public static class ReplicaExtensions
     /// Has a command applied in every process, in one order, and gives back what applying it here returned.
     /// </summary>
     /// <exception cref="ArgumentException">The command's JSON would lose data.</exception>
+    /// <exception cref="OrdoRejectedException">
+    /// The call was rejected and changed nothing. For example, the replica is stuck.
+    /// </exception>
     /// <exception cref="OrdoUnavailableException">It was not applied anywhere, and never will be.</exception>
     /// <exception cref="OrdoOutcomeUnknownException">
     /// It may have been applied, or may still be: the outcome was not seen in time.

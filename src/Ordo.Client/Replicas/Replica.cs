@@ -114,7 +114,8 @@ internal sealed partial class Replica<TState>(
         {
             await SyncAsync(cancellationToken).ConfigureAwait(false);
         }
-        catch (OrdoUnavailableException) when (_stall is { IsAtLoad: false } stall)
+        catch (OrdoException failure)
+            when (failure is OrdoRejectedException or OrdoUnavailableException && _stall is { IsAtLoad: false } stall)
         {
             await WaitUntilAppliedAsync(stall.Cursor with { Offset = stall.Cursor.Offset - 1 })
                 .WaitAsync(cancellationToken)

@@ -8,21 +8,21 @@ namespace Ordo.Client.Requests;
 internal static class ProtocolMapper
 {
     /// <summary>The word for a session that was closed, or idle for too long.</summary>
-    public const string SessionNotFoundReason = "session-unknown";
+    public const string SessionNotFoundReason = "session-not-found";
 
     /// <summary>The word of a member that did not do it, and never will.</summary>
-    public const string UnavailableReason = "not-done";
+    public const string UnavailableReason = "unavailable";
 
     /// <summary>
     /// The word for an answer that the client is said to wait for no longer: what it was, nobody knows.
     /// </summary>
-    public const string ResponseDiscardedReason = "answer-dropped";
+    public const string ResponseDiscardedReason = "response-discarded";
 
     public static IdRange ToIdRange(NextItemReply item) =>
-        ToIdRange(item.First, item.Last, item.Step, item.Repeated, item.KeyExpiresMs, item.Text, item.Date);
+        ToIdRange(item.First, item.Last, item.Step, item.Replayed, item.KeyExpiresMs, item.Text, item.Date);
 
     public static IdRange ToIdRange(NextReply reply) =>
-        ToIdRange(reply.First, reply.Last, reply.Step, reply.Repeated, reply.KeyExpiresMs, reply.Text, reply.Date);
+        ToIdRange(reply.First, reply.Last, reply.Step, reply.Replayed, reply.KeyExpiresMs, reply.Text, reply.Date);
 
     public static SequenceInfo ToSequenceInfo(Sequence sequence) =>
         new(
@@ -40,18 +40,18 @@ internal static class ProtocolMapper
             topic.First,
             topic.Last,
             topic.Bytes,
-            ToTopicRetention(topic.Limits),
+            ToTopicRetention(topic.Retention),
             topic.Checkpoint,
-            new Dictionary<string, long>(topic.Readers)
+            new Dictionary<string, long>(topic.Consumers)
         );
 
-    public static Protocol.V1.TopicLimits ToProtoRetention(TopicRetention retention) =>
+    public static Protocol.V1.TopicRetention ToProtoRetention(TopicRetention retention) =>
         new()
         {
             MaxMessages = retention.MaxMessages ?? 0,
             MaxBytes = retention.MaxBytes ?? 0,
             MaxAgeMs = (long)(retention.MaxAge?.TotalMilliseconds ?? 0),
-            OnlyCovered = retention.RequireCheckpoint,
+            RequireCheckpoint = retention.RequireCheckpoint,
         };
 
     public static ClusterInfo ToClusterInfo(DescribeReply reply) =>
@@ -59,7 +59,7 @@ internal static class ProtocolMapper
             Guid.TryParse(reply.ClusterId, out var id) ? id : null,
             reply.Leader == 0 ? null : (int)reply.Leader,
             reply.Term,
-            (int)reply.AnsweredBy,
+            (int)reply.ResponderId,
             [
                 .. reply.Members.Select(member => new ClusterMember(
                     (int)member.Id,
@@ -91,15 +91,24 @@ internal static class ProtocolMapper
                 detail
             ),
             (StatusCode.InvalidArgument, _) => new OrdoRejectedException(OrdoErrorCode.InvalidRequest, detail),
-            (StatusCode.NotFound, "no-number") => new OrdoRejectedException(OrdoErrorCode.NumberNotFound, detail),
-            (StatusCode.FailedPrecondition, "void") => new OrdoRejectedException(OrdoErrorCode.NumberVoided, detail),
+            (StatusCode.NotFound, "number-not-found") => new OrdoRejectedException(
+                OrdoErrorCode.NumberNotFound,
+                detail
+            ),
+            (StatusCode.FailedPrecondition, "number-voided") => new OrdoRejectedException(
+                OrdoErrorCode.NumberVoided,
+                detail
+            ),
             (StatusCode.FailedPrecondition, "period-closed") => new OrdoRejectedException(
                 OrdoErrorCode.PeriodClosed,
                 detail
             ),
-            (StatusCode.NotFound, "unknown-topic") => new OrdoRejectedException(OrdoErrorCode.TopicNotFound, detail),
-            (StatusCode.NotFound, "no-message") => new OrdoRejectedException(OrdoErrorCode.MessageNotFound, detail),
-            (StatusCode.FailedPrecondition, "checkpoint-old") => new OrdoRejectedException(
+            (StatusCode.NotFound, "topic-not-found") => new OrdoRejectedException(OrdoErrorCode.TopicNotFound, detail),
+            (StatusCode.NotFound, "message-not-found") => new OrdoRejectedException(
+                OrdoErrorCode.MessageNotFound,
+                detail
+            ),
+            (StatusCode.FailedPrecondition, "checkpoint-outdated") => new OrdoRejectedException(
                 OrdoErrorCode.CheckpointOutdated,
                 detail
             ),
@@ -110,11 +119,11 @@ internal static class ProtocolMapper
                 OrdoErrorCode.IdempotencyKeyReused,
                 detail
             ),
-            (StatusCode.FailedPrecondition, "restored") => new OrdoRejectedException(
+            (StatusCode.FailedPrecondition, "fenced-after-restore") => new OrdoRejectedException(
                 OrdoErrorCode.FencedAfterRestore,
                 detail
             ),
-            (StatusCode.FailedPrecondition, "removed") => new OrdoRejectedException(
+            (StatusCode.FailedPrecondition, "sequence-removed") => new OrdoRejectedException(
                 OrdoErrorCode.SequenceRemoved,
                 detail
             ),
@@ -144,12 +153,12 @@ internal static class ProtocolMapper
                 or OrdoErrorCode.NumberVoided
                 or OrdoErrorCode.PeriodClosed;
 
-    private static TopicRetention ToTopicRetention(Protocol.V1.TopicLimits retention) =>
+    private static TopicRetention ToTopicRetention(Protocol.V1.TopicRetention retention) =>
         new(
             retention.MaxMessages == 0 ? null : retention.MaxMessages,
             retention.MaxBytes == 0 ? null : retention.MaxBytes,
             retention.MaxAgeMs == 0 ? null : TimeSpan.FromMilliseconds(retention.MaxAgeMs),
-            retention.OnlyCovered
+            retention.RequireCheckpoint
         );
 
     private static IdRange ToIdRange(

@@ -24,11 +24,11 @@ internal sealed class RequestFrameBuilder
         || _payloadBytes == 0
         || _payloadBytes + payload.CalculateSize() <= MaxPayloadBytes;
 
-    public void Reset(ulong sessionId, ulong lowestAwaited)
+    public void Reset(ulong sessionId, ulong lowestPending)
     {
         Frame.Items.Clear();
         Frame.SessionId = sessionId;
-        Frame.LowestAwaited = lowestAwaited;
+        Frame.LowestPending = lowestPending;
         _payloadBytes = 0;
     }
 
@@ -50,7 +50,7 @@ internal sealed class RequestFrameBuilder
         item.MustExist = request.MustExist;
         item.Key = request.IdempotencyKey ?? "";
         item.TraceParent = request.TraceParent ?? "";
-        item.ClearWhat();
+        item.ClearPayload();
         if (request.Payload is Protocol.V1.NewMessage message)
         {
             item.Message = message;

@@ -130,17 +130,17 @@ internal sealed class RemoteTopic(OrdoClient client, string name, bool mustExist
         CancellationToken cancellationToken = default
     )
     {
-        ClientLimits.CheckName(consumer, "reader");
+        ClientLimits.CheckName(consumer, "consumer");
         ClientLimits.CheckOffset(cursor.Offset, min: 0);
         return client.Writer.WriteAsync(
-            static (member, request, options) => member.Topics.MoveReaderAsync(request, options),
-            new MoveReaderRequest
+            static (member, request, options) => member.Topics.SetConsumerOffsetAsync(request, options),
+            new SetConsumerOffsetRequest
             {
                 Topic = name,
-                Reader = consumer,
+                Consumer = consumer,
                 Next = cursor.Offset,
                 TopicId = cursor.TopicId,
-                Back = allowRewind,
+                AllowRewind = allowRewind,
             },
             static (request, session) => request.Session = session,
             cancellationToken
@@ -260,7 +260,7 @@ internal sealed class RemoteTopic(OrdoClient client, string name, bool mustExist
         var request = new SetTopicRequest
         {
             Name = name,
-            Limits = ProtocolMapper.ToProtoRetention(retention),
+            Retention = ProtocolMapper.ToProtoRetention(retention),
             Change = isUpdate,
         };
         return ProtocolMapper.ToTopicInfo(

@@ -74,7 +74,7 @@ public static class TopicExtensions
     )
     {
         ArgumentNullException.ThrowIfNull(topic);
-        ClientLimits.CheckName(consumer, "reader");
+        ClientLimits.CheckName(consumer, "consumer");
         var topicInfo = await topic.GetAsync(cancellationToken: cancellationToken).ConfigureAwait(false);
         var committed = new TopicCursor(
             topicInfo?.ConsumerOffsets.GetValueOrDefault(consumer) ?? 0,

@@ -12,7 +12,7 @@ namespace Ordo.Client;
 internal sealed class TopicSubscription(OrdoClient client, string topic, TopicCursor from, bool waitForTopic)
     : IDisposable
 {
-    private const string OffsetOutOfRangeReason = "history-gone";
+    private const string OffsetOutOfRangeReason = "offset-out-of-range";
 
     private TopicCursor _cursor = from;
     private MemberConnection? _connection;
@@ -73,7 +73,7 @@ internal sealed class TopicSubscription(OrdoClient client, string topic, TopicCu
                 .Invoker.ConnectAsync(client.Invoker.DefaultDeadline, cancellationToken)
                 .ConfigureAwait(false);
         }
-        catch (OrdoUnavailableException failure) when (failure is not OrdoRejectedException)
+        catch (OrdoUnavailableException)
         {
             return false;
         }

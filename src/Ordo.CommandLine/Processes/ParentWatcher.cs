@@ -8,7 +8,7 @@ namespace Ordo.CommandLine;
 /// <remarks>A parent-death signal would depend on the thread that started the child.</remarks>
 public static class ParentWatcher
 {
-    private const string OptionName = "--until-input-ends";
+    private const string OptionName = "--exit-on-stdin-close";
 
     /// <summary>What a parent adds to the words of a child.</summary>
     public static string ChildArgument => OptionName;

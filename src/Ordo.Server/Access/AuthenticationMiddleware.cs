@@ -141,7 +141,10 @@ internal sealed class AuthenticationMiddleware(
     {
         if (!await CompletesInTimeAsync(host.UsersRecovered))
         {
-            return Problem.Unavailable("not-done", "This member has not recovered its users yet. Retry in a moment.");
+            return Problem.Unavailable(
+                "unavailable",
+                "This member has not recovered its users yet. Retry in a moment."
+            );
         }
 
         if (host.FirstAdminCreated.IsCompleted && (_hasCaughtUp || !host.MayHaveUsers))
@@ -163,7 +166,7 @@ internal sealed class AuthenticationMiddleware(
 
         return await CompletesInTimeAsync(host.FirstAdminCreated)
             ? null
-            : Problem.Unavailable("not-done", ReadinessCheck.NoFirstAdminMessage);
+            : Problem.Unavailable("unavailable", ReadinessCheck.NoFirstAdminMessage);
     }
 
     private async ValueTask<bool> CompletesInTimeAsync(Task task)

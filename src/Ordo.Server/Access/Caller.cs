@@ -39,7 +39,7 @@ internal sealed class Caller
     public static Problem Unauthenticated { get; } =
         new(
             StatusCodes.Status401Unauthorized,
-            "unknown-user",
+            "unauthenticated",
             "Authentication required. Send a valid bearer token or client certificate. For the CLI, set ORDO_TOKEN."
         );
 

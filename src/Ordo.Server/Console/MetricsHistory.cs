@@ -124,7 +124,7 @@ internal sealed class MetricsHistory : IDisposable
 
         JsonResponse.Write(context.Response, writer =>
         {
-            writer.WriteNumber("everyMs", SampleInterval.TotalMilliseconds);
+            writer.WriteNumber("intervalMs", SampleInterval.TotalMilliseconds);
             WriteSeries("ids", sample => sample.IdsPerSecond);
             WriteSeries("messages", sample => sample.MessagesPerSecond);
             WriteSeries("p50Ms", sample => sample.P50Ms);

@@ -19,7 +19,7 @@ export const request = async (url, { type = 'application/json', signal } = {}) =
 export class ApiError extends Error {}
 
 /** Returns the JSON of a response, or throws an ApiError with a message for the user. */
-export const load = async (url, options) => {
+export const getJson = async (url, options) => {
   const response = await request(url, options);
   if (response.status === 401) {
     throw new ApiError(sessionStorage.getItem('token') ? 'The token is not valid.' : 'This cluster requires a token.');
@@ -32,9 +32,9 @@ export const load = async (url, options) => {
 };
 
 /** Calls a function each time the user has entered a token. */
-export const onToken = listener => tokenForm.addEventListener('submit', listener);
+export const onTokenEntered = listener => tokenForm.addEventListener('submit', listener);
 
-onToken(event => {
+onTokenEntered(event => {
   event.preventDefault();
   sessionStorage.setItem('token', new FormData(tokenForm).get('token').trim());
   tokenForm.reset();

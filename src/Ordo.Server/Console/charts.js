@@ -1,124 +1,124 @@
 // Draws the last hour as this member saw it: small charts of SVG that say in words what they show, too.
 
-import { load, needsToken, onToken } from './api.js';
+import { getJson, needsToken, onTokenEntered } from './api.js';
 
-const leastShown = 30; // Samples, so that a member that has just started does not fill the width with one of them.
+const minSamples = 30; // Samples, so that a member that has just started does not fill the width with one of them.
 const byId = id => document.getElementById(id);
-const number = new Intl.NumberFormat('en', { maximumSignificantDigits: 3, notation: 'compact' });
-const clock = new Intl.DateTimeFormat(undefined, { hour: '2-digit', minute: '2-digit' });
-const written = (value, unit) => value === null ? '–' : `${number.format(value)}${unit}`;
-const atMost = values => Math.max(0, ...values.filter(value => value !== null));
+const numberFormat = new Intl.NumberFormat('en', { maximumSignificantDigits: 3, notation: 'compact' });
+const timeFormat = new Intl.DateTimeFormat(undefined, { hour: '2-digit', minute: '2-digit' });
+const formatValue = (value, unit) => value === null ? '–' : `${numberFormat.format(value)}${unit}`;
+const maxValue = values => Math.max(0, ...values.filter(value => value !== null));
 
-const svg = (name, attributes) => {
+const createSvgElement = (name, attributes) => {
   const element = document.createElementNS('http://www.w3.org/2000/svg', name);
   Object.entries(attributes).forEach(([key, value]) => element.setAttribute(key, value));
   return element;
 };
 
 // A chart is as wide as it has samples and 1 high; the page stretches it.
-const show = (id, width, label, parts) => {
-  const drawing = svg('svg', { viewBox: `0 0 ${width} 1`, preserveAspectRatio: 'none', role: 'img', 'aria-label': label });
-  drawing.append(...parts);
-  byId(id).querySelector('.plot').replaceChildren(drawing);
+const renderChart = (id, width, label, shapes) => {
+  const chart = createSvgElement('svg', { viewBox: `0 0 ${width} 1`, preserveAspectRatio: 'none', role: 'img', 'aria-label': label });
+  chart.append(...shapes);
+  byId(id).querySelector('.plot').replaceChildren(chart);
 };
 
 // What stays the same, from one sample to another. Where a member did not run, or nobody asked for anything, there is nothing to show.
-const runsOf = (values, isSame) => values.reduce((runs, value, at) => {
+const groupRuns = (values, isSame) => values.reduce((runs, value, index) => {
   const last = runs.at(-1);
   if (value === null) {
     return runs;
   }
-  if (last?.until === at && isSame(last.value, value)) {
-    last.until++;
+  if (last?.end === index && isSame(last.value, value)) {
+    last.end++;
   } else {
-    runs.push({ value, from: at, until: at + 1 });
+    runs.push({ value, start: index, end: index + 1 });
   }
   return runs;
 }, []);
 
-const linesOf = (values, heightOf, name, isFilled) => runsOf(values, () => true).flatMap(({ from, until }) => {
-  const points = values.slice(from, until).map((value, at) => `${from + at} ${(1 - 0.96 * heightOf(value)).toFixed(4)}H${from + at + 1}`).join('L');
-  const area = isFilled ? [svg('path', { d: `M${from} 1L${points}V1Z`, class: 'area' })] : [];
-  return [...area, svg('path', { d: `M${points}`, class: name })];
+const createLinePaths = (values, scale, className, isFilled) => groupRuns(values, () => true).flatMap(({ start, end }) => {
+  const points = values.slice(start, end).map((value, index) => `${start + index} ${(1 - 0.96 * scale(value)).toFixed(4)}H${start + index + 1}`).join('L');
+  const area = isFilled ? [createSvgElement('path', { d: `M${start} 1L${points}V1Z`, class: 'area' })] : [];
+  return [...area, createSvgElement('path', { d: `M${points}`, class: className })];
 });
 
-const showRate = (id, name, values) => {
-  const most = atMost(values);
-  byId(id).querySelector('.most').textContent = most > 0 ? `up to ${written(most, '/s')}` : '';
-  show(id, values.length, `${name}: ${written(values.at(-1), ' a second')} now, ${written(most, '')} at most.`, linesOf(values, value => most > 0 ? value / most : 0, 'line', true));
+const renderRateChart = (id, name, values) => {
+  const max = maxValue(values);
+  byId(id).querySelector('.summary').textContent = max > 0 ? `up to ${formatValue(max, '/s')}` : '';
+  renderChart(id, values.length, `${name}: ${formatValue(values.at(-1), ' a second')} now, ${formatValue(max, '')} at most.`, createLinePaths(values, value => max > 0 ? value / max : 0, 'line', true));
 };
 
 // Times are shown by their orders of magnitude: a pause of a second leaves the milliseconds of all others to be seen.
-const showLatency = ({ p50Ms, p99Ms }) => {
-  const [least, most] = [0.1, Math.max(10, atMost(p99Ms))];
-  const heightOf = value => Math.max(0, Math.log(value / least) / Math.log(most / least));
-  byId('latency').querySelector('.most').textContent = atMost(p99Ms) > 0 ? `up to ${written(atMost(p99Ms), ' ms')}` : '';
-  show('latency', p50Ms.length, `Latency: half of the requests take ${written(p50Ms.at(-1), ' ms')} at most now, 99 of 100 take ${written(p99Ms.at(-1), ' ms')}.`,
-    [...linesOf(p99Ms, heightOf, 'line slow', false), ...linesOf(p50Ms, heightOf, 'line', false)]);
+const renderLatencyChart = ({ p50Ms, p99Ms }) => {
+  const [min, max] = [0.1, Math.max(10, maxValue(p99Ms))];
+  const scale = value => Math.max(0, Math.log(value / min) / Math.log(max / min));
+  byId('latency').querySelector('.summary').textContent = maxValue(p99Ms) > 0 ? `up to ${formatValue(maxValue(p99Ms), ' ms')}` : '';
+  renderChart('latency', p50Ms.length, `Latency: half of the requests take ${formatValue(p50Ms.at(-1), ' ms')} at most now, 99 of 100 take ${formatValue(p99Ms.at(-1), ' ms')}.`,
+    [...createLinePaths(p99Ms, scale, 'line p99', false), ...createLinePaths(p50Ms, scale, 'line', false)]);
 };
 
-const showLeaders = ({ leader, timeAt }) => {
-  const reigns = runsOf(leader, (a, b) => a === b);
-  const lanes = [...new Set(leader)].filter(id => id > 0).sort((a, b) => a - b);
-  const height = Math.min(0.3, 0.6 / lanes.length);
-  const figure = byId('who-led');
-  figure.querySelector('.lanes').replaceChildren(...lanes.map(id => Object.assign(document.createElement('span'), { textContent: id })));
-  const changes = reigns.filter(({ value }) => value > 0).length - 1;
-  figure.querySelector('.most').textContent = changes > 0 ? `${changes} ${changes > 1 ? 'changes' : 'change'}` : '';
-  show('who-led', leader.length, `Who led: ${reigns.slice(-10).map(({ value, from }) => `${value > 0 ? `member ${value}` : 'nobody'} from ${timeAt(from)}`).join(', ')}.`,
-    reigns.map(({ value, from, until }) => svg('rect', value > 0
-      ? { x: from, width: until - from, y: (lanes.indexOf(value) + 0.5) / lanes.length - height / 2, height, class: 'led' }
-      : { x: from, width: until - from, y: 0, height: 1, class: 'nobody' })));
+const renderLeaderChart = ({ leader, formatSampleTime }) => {
+  const leaderRuns = groupRuns(leader, (a, b) => a === b);
+  const memberIds = [...new Set(leader)].filter(id => id > 0).sort((a, b) => a - b);
+  const height = Math.min(0.3, 0.6 / memberIds.length);
+  const figure = byId('leadership');
+  figure.querySelector('.member-labels').replaceChildren(...memberIds.map(id => Object.assign(document.createElement('span'), { textContent: id })));
+  const changes = leaderRuns.filter(({ value }) => value > 0).length - 1;
+  figure.querySelector('.summary').textContent = changes > 0 ? `${changes} ${changes > 1 ? 'changes' : 'change'}` : '';
+  renderChart('leadership', leader.length, `Who led: ${leaderRuns.slice(-10).map(({ value, start }) => `${value > 0 ? `member ${value}` : 'nobody'} from ${formatSampleTime(start)}`).join(', ')}.`,
+    leaderRuns.map(({ value, start, end }) => createSvgElement('rect', value > 0
+      ? { x: start, width: end - start, y: (memberIds.indexOf(value) + 0.5) / memberIds.length - height / 2, height, class: 'has-leader' }
+      : { x: start, width: end - start, y: 0, height: 1, class: 'no-leader' })));
 };
 
 // The figures beside the names are those of now, or of the moment that somebody points at.
-const tell = (hour, pointed) => {
-  const at = pointed ?? hour.leader.length - 1;
-  const say = (id, ...texts) => byId(id).querySelectorAll('.now').forEach((place, index) => { place.textContent = texts[index]; });
-  say('ids', written(hour.ids[at], '/s'));
-  say('messages', written(hour.messages[at], '/s'));
-  say('latency', written(hour.p50Ms[at], ''), written(hour.p99Ms[at], ' ms'));
-  say('who-led', hour.leader[at] ? `member ${hour.leader[at]}` : hour.leader[at] === 0 ? 'nobody' : '–');
-  byId('moment').textContent = pointed === null ? `from ${hour.timeAt(0)}` : `at ${hour.timeAt(at)}`;
-  byId('hour').classList.toggle('pointed', pointed !== null);
-  byId('hour').style.setProperty('--at', `${100 * (at + 0.5) / hour.leader.length}%`);
+const renderValues = (series, hoveredIndex) => {
+  const index = hoveredIndex ?? series.leader.length - 1;
+  const setValues = (id, ...texts) => byId(id).querySelectorAll('.value').forEach((element, position) => { element.textContent = texts[position]; });
+  setValues('ids', formatValue(series.ids[index], '/s'));
+  setValues('messages', formatValue(series.messages[index], '/s'));
+  setValues('latency', formatValue(series.p50Ms[index], ''), formatValue(series.p99Ms[index], ' ms'));
+  setValues('leadership', series.leader[index] ? `member ${series.leader[index]}` : series.leader[index] === 0 ? 'nobody' : '–');
+  byId('time-label').textContent = hoveredIndex === null ? `from ${series.formatSampleTime(0)}` : `at ${series.formatSampleTime(index)}`;
+  byId('history').classList.toggle('hovered', hoveredIndex !== null);
+  byId('history').style.setProperty('--cursor-x', `${100 * (index + 0.5) / series.leader.length}%`);
 };
 
-let hour = null;
+let series = null;
 
-const draw = answer => {
-  const missing = Array(Math.max(0, leastShown - answer.ids.length)).fill(null);
+const renderCharts = response => {
+  const padding = Array(Math.max(0, minSamples - response.ids.length)).fill(null);
   const now = Date.now();
-  hour = Object.fromEntries(['ids', 'messages', 'p50Ms', 'p99Ms', 'leader'].map(name => [name, [...missing, ...answer[name]]]));
-  const count = hour.ids.length;
-  hour.timeAt = at => clock.format(now - (count - at) * answer.everyMs);
-  showRate('ids', 'Ids', hour.ids);
-  showRate('messages', 'Messages', hour.messages);
-  showLatency(hour);
-  showLeaders(hour);
-  tell(hour, null);
+  series = Object.fromEntries(['ids', 'messages', 'p50Ms', 'p99Ms', 'leader'].map(name => [name, [...padding, ...response[name]]]));
+  const count = series.ids.length;
+  series.formatSampleTime = index => timeFormat.format(now - (count - index) * response.intervalMs);
+  renderRateChart('ids', 'Ids', series.ids);
+  renderRateChart('messages', 'Messages', series.messages);
+  renderLatencyChart(series);
+  renderLeaderChart(series);
+  renderValues(series, null);
 };
 
-const point = ({ target, clientX }) => {
+const handlePointer = ({ target, clientX }) => {
   const box = target.closest?.('.plot')?.getBoundingClientRect();
-  if (hour) {
-    tell(hour, box ? Math.min(hour.ids.length - 1, Math.max(0, Math.floor((clientX - box.left) / box.width * hour.ids.length))) : null);
+  if (series) {
+    renderValues(series, box ? Math.min(series.ids.length - 1, Math.max(0, Math.floor((clientX - box.left) / box.width * series.ids.length))) : null);
   }
 };
 
 const refresh = async () => {
   try {
     if (!needsToken()) {
-      draw(await load('status.json', { signal: AbortSignal.timeout(3000) }));
+      renderCharts(await getJson('status.json', { signal: AbortSignal.timeout(3000) }));
     }
   } catch {
     // The line at the top of the page shows the error.
   }
 };
 
-byId('hour').addEventListener('pointermove', point);
-byId('hour').addEventListener('pointerleave', point);
+byId('history').addEventListener('pointermove', handlePointer);
+byId('history').addEventListener('pointerleave', handlePointer);
 document.addEventListener('visibilitychange', () => document.hidden || refresh());
-onToken(refresh);
+onTokenEntered(refresh);
 setInterval(() => document.hidden || refresh(), 10_000);
 refresh();

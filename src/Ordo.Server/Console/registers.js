@@ -1,84 +1,84 @@
 // Shows what became of the numbers of a sequence. What is shown stands in the address, so that it can be sent to somebody.
 
-import { load, onToken, request } from './api.js';
+import { getJson, onTokenEntered, request } from './api.js';
 
-const pageRows = 100;
+const pageSize = 100;
 const byId = id => document.getElementById(id);
-const asked = new URLSearchParams(location.search);
-const [name, number] = [asked.get('name'), asked.get('number')];
+const query = new URLSearchParams(location.search);
+const [name, number] = [query.get('name'), query.get('number')];
 const path = `v1/sequences/${encodeURIComponent(name)}`;
 
-const cell = text => {
+const createCell = text => {
   const td = document.createElement('td');
   td.textContent = text ?? '';
   return td;
 };
 
-const showNumbers = numbers => {
-  byId('numbers').replaceChildren(...numbers.map(each => {
+const renderNumbers = numbers => {
+  byId('numbers').replaceChildren(...numbers.map(entry => {
     const tr = document.createElement('tr');
-    tr.className = each.reason === null ? '' : 'void';
-    tr.append(cell(each.number), cell(each.date ?? 'forgotten'), cell(each.time && new Date(each.time).toLocaleString()), cell(each.key), cell(each.reason));
+    tr.className = entry.reason === null ? '' : 'void';
+    tr.append(createCell(entry.number), createCell(entry.date ?? 'forgotten'), createCell(entry.time && new Date(entry.time).toLocaleString()), createCell(entry.key), createCell(entry.reason));
     return tr;
   }));
   byId('register').hidden = false;
 };
 
-const showPeriod = async period => {
-  const last = Math.min(Number(asked.get('to') ?? period.last), period.last);
-  const from = Math.max(period.keptFrom, last - pageRows + 1);
-  const { numbers } = await load(`${path}/register?period=${period.period}&from=${from}&to=${last}`);
-  byId('what').textContent = `${period.period}: last ${period.lastText ?? 'none'}, ${period.voids} void${period.closed ? `, closed on ${period.closed.slice(0, 10)}` : ''}`;
-  showNumbers(numbers.reverse());
-  const earlier = new URLSearchParams({ name, period: period.period, to: from - 1 });
-  byId('earlier').hidden = from === period.keptFrom;
-  byId('earlier').href = `?${earlier}`;
+const renderPeriod = async period => {
+  const last = Math.min(Number(query.get('to') ?? period.last), period.last);
+  const from = Math.max(period.keptFrom, last - pageSize + 1);
+  const { numbers } = await getJson(`${path}/register?period=${period.period}&from=${from}&to=${last}`);
+  byId('period-summary').textContent = `${period.period}: last ${period.lastText ?? 'none'}, ${period.voids} void${period.closed ? `, closed on ${period.closed.slice(0, 10)}` : ''}`;
+  renderNumbers(numbers.reverse());
+  const earlierQuery = new URLSearchParams({ name, period: period.period, to: from - 1 });
+  byId('earlier-link').hidden = from === period.keptFrom;
+  byId('earlier-link').href = `?${earlierQuery}`;
 };
 
-const show = async () => {
-  const { sequences } = await load('v1/sequences');
-  byId('names').replaceChildren(...sequences.map(each => new Option(each.name)));
+const renderPage = async () => {
+  const { sequences } = await getJson('v1/sequences');
+  byId('sequence-names').replaceChildren(...sequences.map(sequence => new Option(sequence.name)));
   if (!name) {
     return;
   }
   document.querySelector('[name=name]').value = name;
   document.querySelector('[name=number]').value = number ?? '';
-  const { periods = [], format } = await load(path);
+  const { periods = [], format } = await getJson(path);
   if (!format) {
     throw new Error(`'${name}' has no format, and so no register.`);
   }
-  const period = periods.find(each => each.period === asked.get('period')) ?? periods.at(-1);
-  document.querySelector('[name=period]').replaceChildren(...periods.map(each => new Option(each.period, each.period, false, each === period)).reverse());
+  const period = periods.find(candidate => candidate.period === query.get('period')) ?? periods.at(-1);
+  document.querySelector('[name=period]').replaceChildren(...periods.map(candidate => new Option(candidate.period, candidate.period, false, candidate === period)).reverse());
   if (number) {
-    showNumbers((await load(`${path}/register?number=${encodeURIComponent(number)}`)).numbers);
+    renderNumbers((await getJson(`${path}/register?number=${encodeURIComponent(number)}`)).numbers);
   } else if (period) {
-    await showPeriod(period);
+    await renderPeriod(period);
   }
 };
 
-const download = async () => {
-  const answer = await request(`${path}/register`, { type: 'text/csv' });
-  if (!answer.ok) {
-    return run(); // Which says why.
+const downloadCsv = async () => {
+  const response = await request(`${path}/register`, { type: 'text/csv' });
+  if (!response.ok) {
+    return refresh(); // Which says why.
   }
   const link = document.createElement('a');
-  link.href = URL.createObjectURL(await answer.blob());
+  link.href = URL.createObjectURL(await response.blob());
   link.download = `${name}.csv`;
   link.click();
   URL.revokeObjectURL(link.href);
 };
 
-const run = async () => {
+const refresh = async () => {
   try {
-    await show();
+    await renderPage();
     byId('state').textContent = '';
     byId('state').className = '';
-  } catch (failure) {
-    byId('state').textContent = failure.message;
-    byId('state').className = 'bad';
+  } catch (error) {
+    byId('state').textContent = error.message;
+    byId('state').className = 'error';
   }
 };
 
-byId('csv').addEventListener('click', download);
-onToken(run);
-run();
+byId('download-csv').addEventListener('click', downloadCsv);
+onTokenEntered(refresh);
+refresh();

@@ -96,18 +96,18 @@ internal sealed class InProcessInvoker(IInProcessMember member, Func<TimeSpan> t
         }
     }
 
-    public async Task<T> ReadAsync<T>(Func<OrdoState, T> read, ReadLevel level, CancellationToken cancellation)
+    public async Task<T> ReadAsync<T>(Func<OrdoState, T> read, ReadLevel readLevel, CancellationToken cancellation)
     {
-        if (!Enum.IsDefined(level))
+        if (!Enum.IsDefined(readLevel))
         {
-            throw new ArgumentOutOfRangeException(nameof(level), level, "A read is linearizable or local.");
+            throw new ArgumentOutOfRangeException(nameof(readLevel), readLevel, "A read is linearizable or local.");
         }
 
         var call = StartCall(cancellation);
         while (true)
         {
             var outcome = await member
-                .ReadAsync(read, level == ReadLevel.Local, GetRemainingTime(call))
+                .ReadAsync(read, readLevel == ReadLevel.Local, GetRemainingTime(call))
                 .WaitAsync(cancellation);
             if (outcome.Failure is not { } failure)
             {

@@ -101,7 +101,7 @@ internal sealed class InProcessTopic(InProcessInvoker invoker, string name, bool
         CancellationToken cancellationToken = default
     )
     {
-        ClientLimits.CheckName(consumer, "reader");
+        ClientLimits.CheckName(consumer, "consumer");
         ClientLimits.CheckOffset(cursor.Offset, min: 0);
         return invoker.ExecuteAsync(
             new SetConsumerOffsetCommand(name, consumer, cursor.Offset, allowRewind, cursor.TopicId),

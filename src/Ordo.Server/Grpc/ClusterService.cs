@@ -78,7 +78,7 @@ internal sealed class ClusterService(MemberHost host, int selfId, TimeSpan deadl
         {
             Leader = (uint)(cluster.Leader ?? 0),
             Term = cluster.Term,
-            AnsweredBy = (uint)selfId,
+            ResponderId = (uint)selfId,
             ClusterId = cluster.Id?.ToString() ?? "",
             Members =
             {

@@ -23,9 +23,12 @@ internal readonly record struct GrpcError(Status Status, string Reason)
     public static GrpcError From(in Failure failure) =>
         failure.Kind switch
         {
-            FailureKind.Unavailable => new GrpcError(new Status(StatusCode.Unavailable, failure.Reason), "not-done"),
-            FailureKind.Rejected => new GrpcError(new Status(StatusCode.FailedPrecondition, failure.Reason), "refused"),
-            _ => new GrpcError(new Status(StatusCode.DeadlineExceeded, failure.Reason), "unknown"),
+            FailureKind.Unavailable => new GrpcError(new Status(StatusCode.Unavailable, failure.Reason), "unavailable"),
+            FailureKind.Rejected => new GrpcError(
+                new Status(StatusCode.FailedPrecondition, failure.Reason),
+                "rejected"
+            ),
+            _ => new GrpcError(new Status(StatusCode.DeadlineExceeded, failure.Reason), "outcome-unknown"),
         };
 
     /// <summary>Converts the reason why a call was not authorized.</summary>
@@ -51,7 +54,7 @@ internal readonly record struct GrpcError(Status Status, string Reason)
     {
         if (page.Kind == TopicPageKind.TopicNotFound)
         {
-            return NotFound("unknown-topic", CommandProblems.UnknownTopic(topic).Detail);
+            return NotFound("topic-not-found", CommandProblems.UnknownTopic(topic).Detail);
         }
 
         var problem = CommandProblems.OffsetOutOfRange(page, topic);

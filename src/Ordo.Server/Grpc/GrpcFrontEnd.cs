@@ -37,7 +37,7 @@ internal sealed class GrpcFrontEnd(MemberHost host, TimeSpan deadline)
     {
         var request = session is null
             ? (SessionRequestId?)null
-            : new SessionRequestId(session.SessionId, session.Number, session.LowestAwaited);
+            : new SessionRequestId(session.SessionId, session.Number, session.LowestPending);
         var (permission, name) = CommandPermissions.GetRequired(command);
         await RequirePermissionAsync(permission, name, context);
         ThrowIfInvalid(command.Validate() ?? request?.Validate());

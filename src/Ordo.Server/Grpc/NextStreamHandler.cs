@@ -11,7 +11,7 @@ using Ordo.StateMachine;
 namespace Ordo.Server.Grpc;
 
 /// <summary>
-/// One stream of <c>ordo.v1.Sequences/NextStreamHandler</c>: each item of each frame becomes a command of its own.
+/// One stream of <c>ordo.v1.Sequences/NextStream</c>: each item of each frame becomes a command of its own.
 /// </summary>
 /// <remarks>What is answered while a frame of answers is under way travels in the next one.</remarks>
 #pragma warning disable CA1001 // The semaphores hold nothing to give back, and answers may come when the stream has ended.
@@ -122,8 +122,9 @@ internal sealed class NextStreamHandler(MemberHost host, Caller caller, TimeSpan
     }
 
     private static Command ToCommand(NextItem item) =>
-        item.WhatCase == NextItem.WhatOneofCase.Issue ? RegistersService.ToCommand(item.Name, item.Issue, item.Key)
-        : item.WhatCase != NextItem.WhatOneofCase.None ? TopicsService.ToCommand(item)
+        item.PayloadCase == NextItem.PayloadOneofCase.Issue
+            ? RegistersService.ToCommand(item.Name, item.Issue, item.Key)
+        : item.PayloadCase != NextItem.PayloadOneofCase.None ? TopicsService.ToCommand(item)
         : new NextIdsCommand(
             item.Name,
             SequencesService.NormalizeCount(item.Count),
@@ -136,7 +137,7 @@ internal sealed class NextStreamHandler(MemberHost host, Caller caller, TimeSpan
         var session =
             frame.SessionId == 0
                 ? (SessionRequestId?)null
-                : new SessionRequestId(frame.SessionId, item.Number, frame.LowestAwaited);
+                : new SessionRequestId(frame.SessionId, item.Number, frame.LowestPending);
         var pending = new PendingItem(this, item.Number, command);
         lock (_lock)
         {
@@ -243,7 +244,7 @@ internal sealed class NextStreamHandler(MemberHost host, Caller caller, TimeSpan
                 Last = result.LastValue,
                 Step = result.Step,
                 KeyExpiresMs = result.KeyExpiresAtMs,
-                Repeated = result.IsReplayedByKey,
+                Replayed = result.IsReplayedByKey,
             };
             if (result.Template is { } form)
             {

@@ -24,7 +24,7 @@ internal sealed class RegistersService(GrpcFrontEnd frontEnd) : Registers.Regist
     {
         var rule = PeriodRule.Parse(
             request.Period.Length == 0 ? null : request.Period,
-            request.YearBegins.Length == 0 ? null : request.YearBegins
+            request.YearStart.Length == 0 ? null : request.YearStart
         );
         var command = new CreateRegisterCommand(
             request.Name,
@@ -33,7 +33,7 @@ internal sealed class RegistersService(GrpcFrontEnd frontEnd) : Registers.Regist
             request.Chronological,
             request.Start,
             request.KeyRetentionMs == 0 ? null : request.KeyRetentionMs,
-            request.Starts.Count == 0 ? null : request.Starts.ToDictionary()
+            request.PeriodStartIds.Count == 0 ? null : request.PeriodStartIds.ToDictionary()
         );
         return SequencesService.ToDto(request.Name, await frontEnd.SubmitAsync(command, request.Session, context));
     }

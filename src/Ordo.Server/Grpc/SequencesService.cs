@@ -73,7 +73,7 @@ internal sealed class SequencesService(GrpcFrontEnd frontEnd, TimeSpan deadline,
         );
         return found
             ? ToDto(sequence)
-            : throw GrpcError.NotFound("unknown-sequence", $"There is no sequence '{request.Name}'.").ToException();
+            : throw GrpcError.NotFound("sequence-not-found", $"There is no sequence '{request.Name}'.").ToException();
     }
 
     public override async Task<ListReply> List(ListRequest request, ServerCallContext context)
@@ -120,7 +120,7 @@ internal sealed class SequencesService(GrpcFrontEnd frontEnd, TimeSpan deadline,
                     }
                 )
             : throw GrpcError
-                .NotFound("unknown-key", $"The sequence '{request.Name}' holds no key '{request.Key}'.")
+                .NotFound("key-not-found", $"The sequence '{request.Name}' holds no key '{request.Key}'.")
                 .ToException();
     }
 
@@ -150,7 +150,7 @@ internal sealed class SequencesService(GrpcFrontEnd frontEnd, TimeSpan deadline,
             Last = result.LastValue,
             Step = result.Step,
             KeyExpiresMs = result.KeyExpiresAtMs,
-            Repeated = result.IsReplayedByKey,
+            Replayed = result.IsReplayedByKey,
             Text = result.Template?.FormatLines(result.FirstValue, result.LastValue) ?? "",
             Date = result.Template?.DateText ?? "",
         };

@@ -32,7 +32,7 @@ internal sealed class TopicsService(SequencesService sequences, GrpcFrontEnd fro
             First = result.FirstValue,
             Last = result.LastValue,
             KeyExpiresMs = result.KeyExpiresAtMs,
-            Repeated = result.IsReplayedByKey,
+            Replayed = result.IsReplayedByKey,
         };
     }
 
@@ -75,8 +75,13 @@ internal sealed class TopicsService(SequencesService sequences, GrpcFrontEnd fro
 
     public override async Task<Topic> Set(SetTopicRequest request, ServerCallContext context)
     {
-        var retention = request.Limits is { } requested
-            ? new TopicRetention(requested.MaxMessages, requested.MaxBytes, requested.MaxAgeMs, requested.OnlyCovered)
+        var retention = request.Retention is { } requested
+            ? new TopicRetention(
+                requested.MaxMessages,
+                requested.MaxBytes,
+                requested.MaxAgeMs,
+                requested.RequireCheckpoint
+            )
             : default;
         var result = await frontEnd.SubmitAsync(
             new SetTopicCommand(request.Name, retention, request.Change),
@@ -116,14 +121,23 @@ internal sealed class TopicsService(SequencesService sequences, GrpcFrontEnd fro
         return new RemoveReply();
     }
 
-    public override async Task<MoveReaderReply> MoveReader(MoveReaderRequest request, ServerCallContext context)
+    public override async Task<SetConsumerOffsetReply> SetConsumerOffset(
+        SetConsumerOffsetRequest request,
+        ServerCallContext context
+    )
     {
         await frontEnd.SubmitAsync(
-            new SetConsumerOffsetCommand(request.Topic, request.Reader, request.Next, request.Back, request.TopicId),
+            new SetConsumerOffsetCommand(
+                request.Topic,
+                request.Consumer,
+                request.Next,
+                request.AllowRewind,
+                request.TopicId
+            ),
             request.Session,
             context
         );
-        return new MoveReaderReply();
+        return new SetConsumerOffsetReply();
     }
 
     public override async Task<SkipReply> Skip(SkipRequest request, ServerCallContext context)
@@ -146,7 +160,7 @@ internal sealed class TopicsService(SequencesService sequences, GrpcFrontEnd fro
             request.Part > int.MaxValue ? $"part is {request.Part}; allowed: 0 to {int.MaxValue}." : null
         );
         Command command =
-            request.WhatCase == SaveCheckpointRequest.WhatOneofCase.Offset
+            request.PayloadCase == SaveCheckpointRequest.PayloadOneofCase.Offset
                 ? new SealCheckpointCommand(
                     request.Topic,
                     request.Upload,
@@ -174,7 +188,7 @@ internal sealed class TopicsService(SequencesService sequences, GrpcFrontEnd fro
         return found switch
         {
             (null, _) => throw GrpcError
-                .NotFound("unknown-topic", $"There is no topic '{request.Topic}'.")
+                .NotFound("topic-not-found", $"There is no topic '{request.Topic}'.")
                 .ToException(),
             (_, { } checkpoint) when request.Part < checkpoint.Parts.Count => new CheckpointPart
             {
@@ -184,7 +198,7 @@ internal sealed class TopicsService(SequencesService sequences, GrpcFrontEnd fro
                 Data = UnsafeByteOperations.UnsafeWrap(checkpoint.Parts[(int)request.Part]),
             },
             _ => throw GrpcError
-                .NotFound("no-message", $"The topic '{request.Topic}' has no such checkpoint.")
+                .NotFound("message-not-found", $"The topic '{request.Topic}' has no such checkpoint.")
                 .ToException(),
         };
     }
@@ -215,15 +229,15 @@ internal sealed class TopicsService(SequencesService sequences, GrpcFrontEnd fro
             First = topic.FirstOffset,
             Last = topic.LastOffset,
             Bytes = topic.Bytes,
-            Limits = new Protocol.V1.TopicLimits
+            Retention = new Protocol.V1.TopicRetention
             {
                 MaxMessages = topic.Retention.MaxMessages,
                 MaxBytes = topic.Retention.MaxBytes,
                 MaxAgeMs = topic.Retention.MaxAgeMs,
-                OnlyCovered = topic.Retention.RequireCheckpoint,
+                RequireCheckpoint = topic.Retention.RequireCheckpoint,
             },
             Checkpoint = topic.CheckpointOffset,
-            Readers = { topic.Consumers.ToDictionary() },
+            Consumers = { topic.Consumers.ToDictionary() },
         };
 
     private static async Task SendPagesAsync(
@@ -265,5 +279,5 @@ internal sealed class TopicsService(SequencesService sequences, GrpcFrontEnd fro
         await frontEnd.ReadAsync(name, state => state.Topics.Find(name), level, context, TopicRules.ValidateName(name))
             is { } found
             ? ToDto(found)
-            : throw GrpcError.NotFound("unknown-topic", $"There is no topic '{name}'.").ToException();
+            : throw GrpcError.NotFound("topic-not-found", $"There is no topic '{name}'.").ToException();
 }

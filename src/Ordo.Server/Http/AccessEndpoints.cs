@@ -13,9 +13,9 @@ namespace Ordo.Server.Http;
 internal sealed class AccessEndpoints(HttpFrontEnd frontEnd)
 {
     private const string InvalidBodyMessage =
-        """The body is like {"tokenSha256":"64 hexadecimal digits","read":["prefix"],"take":[],"admin":[],"quotaPercent":25}, each optional; an empty prefix stands for everything.""";
+        """The body is like {"tokenSha256":"64 hexadecimal digits","read":["prefix"],"write":[],"admin":[],"quotaPercent":25}, each optional; an empty prefix stands for everything.""";
 
-    private static readonly string[] PropertyNames = ["tokenSha256", "read", "take", "admin"];
+    private static readonly string[] PropertyNames = ["tokenSha256", "read", "write", "admin"];
 
     public void Map(IEndpointRouteBuilder routes)
     {

@@ -27,7 +27,7 @@ internal sealed class BackupEndpoint(HttpFrontEnd frontEnd)
             .WithApiDocs(
                 SendAsync,
                 "cluster",
-                "takeBackup",
+                "getBackup",
                 "All that the cluster holds, at one position: what 'ordo restore' makes a new cluster from.",
                 ApiDocs.ReadLevelParameter(),
                 ApiDocs.Response(

@@ -79,9 +79,11 @@ internal sealed class CheckpointEndpoints(HttpFrontEnd frontEnd)
         }
         else if (found.HasTopic)
         {
-            new Problem(StatusCodes.Status404NotFound, "no-checkpoint", $"The topic '{name}' has no checkpoint.").Write(
-                context.Response
-            );
+            new Problem(
+                StatusCodes.Status404NotFound,
+                "checkpoint-not-found",
+                $"The topic '{name}' has no checkpoint."
+            ).Write(context.Response);
         }
         else
         {

@@ -17,7 +17,7 @@ internal sealed class ClusterStatusEndpoint(HttpFrontEnd frontEnd)
             .WithApiDocs(
                 HandleAsync,
                 "cluster",
-                "showCluster",
+                "getCluster",
                 "The members as this one sees them.",
                 ApiDocs.Response(200, "Always, also without a leader.", ApiSchemas.Cluster)
             );

@@ -18,32 +18,32 @@ internal static class CommandProblems
                     is SetConsumerOffsetCommand { TopicId: not 0 }
                         or SealCheckpointCommand { TopicId: not 0 } => new(
                 StatusCodes.Status404NotFound,
-                "unknown-topic",
+                "topic-not-found",
                 $"The cursor belongs to a topic '{((TopicCommand)command).Topic}' that was since removed, recreated or "
                     + "restored. Read the topic again to get a current cursor."
             ),
             CommandStatus.NotFound when command is TopicCommand topic => UnknownTopic(topic.Topic),
             CommandStatus.NotFound when command is SetAccessCommand set => new(
                 StatusCodes.Status404NotFound,
-                "unknown-user",
+                "user-not-found",
                 $"There is no user '{set.Name}'."
             ),
             CommandStatus.NoAdminRemaining => Conflict(
-                "no-admin",
+                "last-admin",
                 "Nobody would be left who may do everything. Give somebody the right admin on everything first."
             ),
             CommandStatus.UserLimitExceeded => Problem.Unavailable(
-                "access-full",
+                "user-limit-exceeded",
                 "There is no room for another user. Remove one first."
             ),
             CommandStatus.NotFound when command is ReleaseFenceCommand release => new(
                 StatusCodes.Status404NotFound,
-                "unknown-sequence",
+                "sequence-not-found",
                 $"There is no sequence '{release.Name}'. Create it with the settings that it had, and then state its last number. It stays fenced until then."
             ),
             CommandStatus.NotFound => UnknownSequence(GetResourceName(command)),
             CommandStatus.SequenceRemoved => Conflict(
-                "removed",
+                "sequence-removed",
                 $"The sequence '{GetResourceName(command)}' was removed. Create it to take ids again{FormatResumeHint(result.FirstValue)}."
             ),
             CommandStatus.SequenceExhausted when command is ReleaseFenceCommand => Conflict(
@@ -51,30 +51,30 @@ internal static class CommandProblems
                 $"Some sequence would be above {long.MaxValue} then. Nothing was released."
             ),
             CommandStatus.FencedAfterRestore when command is ReleaseFenceCommand release => Conflict(
-                "restored",
+                "fenced-after-restore",
                 $"'{release.Name}' may have issued numbers that this release does not cover, so it stays fenced. "
                     + $"State its last number with 'ordo seq release --above {release.Name}=NUMBER'. For a period that never issued any, state its number with the ID 0. "
                     + $"If the whole sequence never issued any, use --never-used {release.Name}."
             ),
             CommandStatus.ConfigurationMismatch when command is ReleaseFenceCommand release => Conflict(
-                "differs",
+                "configuration-mismatch",
                 $"'{release.Name}' has issued numbers. State the last one with 'ordo seq release --above {release.Name}=NUMBER'."
             ),
-            CommandStatus.FencedAfterRestore => Conflict("restored", DescribeFence(result, command)),
+            CommandStatus.FencedAfterRestore => Conflict("fenced-after-restore", DescribeFence(result, command)),
             CommandStatus.ConfigurationMismatch when command is TopicCommand topic => Conflict(
-                "differs",
+                "configuration-mismatch",
                 $"The topic '{topic.Topic}' exists with other limits. Change them, or leave them out."
             ),
             CommandStatus.ConfigurationMismatch when command is CreateRegisterCommand create => Conflict(
-                "differs",
+                "configuration-mismatch",
                 $"The sequence '{create.Name}' exists with another format, period, start or key retention; see 'ordo seq show {create.Name}'."
             ),
             CommandStatus.ConfigurationMismatch when result.Template is { } form => Conflict(
-                "differs",
+                "configuration-mismatch",
                 $"The sequence '{GetResourceName(command)}' exists with a format, and gives numbers such as {form.Format(1)}."
             ),
             CommandStatus.ConfigurationMismatch => Conflict(
-                "differs",
+                "configuration-mismatch",
                 $"The sequence '{GetResourceName(command)}' exists with start {result.SequenceStart}, step {result.Step} and a key retention of {result.KeyRetentionMs} ms."
             ),
             CommandStatus.SequenceExhausted when command is NextIdsCommand next => Exhausted(next, remaining: null),
@@ -89,63 +89,79 @@ internal static class CommandProblems
             ),
             CommandStatus.RequestNumberReused => new(
                 StatusCodes.Status422UnprocessableEntity,
-                "number-reused",
+                "request-number-reused",
                 "The session used this request number for another request. Repeat that request as it was, or count on."
             ),
-            CommandStatus.KeyQuotaExceeded => QuotaExceeded(result, "keys-full", QuotaResource.Keys),
-            CommandStatus.SequenceQuotaExceeded => QuotaExceeded(result, "sequences-full", QuotaResource.Sequences),
+            CommandStatus.KeyQuotaExceeded => QuotaExceeded(result, "key-quota-exceeded", QuotaResource.Keys),
+            CommandStatus.SequenceQuotaExceeded => QuotaExceeded(
+                result,
+                "sequence-quota-exceeded",
+                QuotaResource.Sequences
+            ),
             CommandStatus.SessionNotFound when command is CloseSessionCommand close => new(
                 StatusCodes.Status404NotFound,
-                "session-unknown",
+                "session-not-found",
                 $"There is no session {close.SessionId}."
             ),
             CommandStatus.SessionNotFound => Conflict(
-                "session-unknown",
+                "session-not-found",
                 "The session does not exist: it was closed, was idle for 24 hours, or belongs to another user. Open a new one."
             ),
             CommandStatus.SessionWindowExceeded => Conflict(
-                "session-window",
+                "session-window-exceeded",
                 $"A request number must be less than {SessionRequestId.WindowSize} above the lowest awaited one. Wait for earlier answers first."
             ),
             CommandStatus.ResponseDiscarded => Conflict(
-                "answer-dropped",
+                "response-discarded",
                 "The client said before that it no longer waits for this request number, so its answer is gone."
             ),
-            CommandStatus.SessionQuotaExceeded => QuotaExceeded(result, "sessions-full", QuotaResource.Sessions),
-            CommandStatus.ResponseQuotaExceeded => QuotaExceeded(result, "answers-full", QuotaResource.Responses),
+            CommandStatus.SessionQuotaExceeded => QuotaExceeded(
+                result,
+                "session-quota-exceeded",
+                QuotaResource.Sessions
+            ),
+            CommandStatus.ResponseQuotaExceeded => QuotaExceeded(
+                result,
+                "response-quota-exceeded",
+                QuotaResource.Responses
+            ),
             CommandStatus.FeatureLevelTooLow => Problem.Unavailable(
-                "not-done",
+                "unavailable",
                 "The cluster does not know such requests yet. Retry after a moment."
             ),
-            CommandStatus.TopicQuotaExceeded => QuotaExceeded(result, "topics-full", QuotaResource.Topics),
-            CommandStatus.ConsumerQuotaExceeded => QuotaExceeded(result, "topics-full", QuotaResource.Consumers),
-            CommandStatus.MessageQuotaExceeded => QuotaExceeded(result, "topics-full", QuotaResource.Messages),
+            CommandStatus.TopicQuotaExceeded => QuotaExceeded(result, "topic-quota-exceeded", QuotaResource.Topics),
+            CommandStatus.ConsumerQuotaExceeded => QuotaExceeded(
+                result,
+                "topic-quota-exceeded",
+                QuotaResource.Consumers
+            ),
+            CommandStatus.MessageQuotaExceeded => QuotaExceeded(result, "topic-quota-exceeded", QuotaResource.Messages),
             CommandStatus.MessageNotFound when command is SetConsumerOffsetCommand { NextOffset: > 0 } beyond => new(
                 StatusCodes.Status404NotFound,
-                "no-message",
+                "message-not-found",
                 $"Offset {beyond.NextOffset} is beyond the end of the topic '{beyond.Topic}'. Move the consumer no further "
                     + "than the offset that the next message will get."
             ),
             CommandStatus.MessageNotFound when command is SetConsumerOffsetCommand move => new(
                 StatusCodes.Status404NotFound,
-                "unknown-reader",
+                "consumer-not-found",
                 $"The topic '{move.Topic}' has no reader '{move.Consumer}'."
             ),
             CommandStatus.MessageNotFound => new(
                 StatusCodes.Status404NotFound,
-                "no-message",
+                "message-not-found",
                 "There is no such message: it was let go, or not published yet."
             ),
             CommandStatus.CheckpointOutdated when command is SkipMessageCommand => Conflict(
-                "checkpoint-old",
+                "checkpoint-outdated",
                 "A replica has applied this message: a checkpoint stands for it. Run a version that can apply it everywhere."
             ),
             CommandStatus.CheckpointOutdated => Conflict(
-                "checkpoint-old",
+                "checkpoint-outdated",
                 "There is a newer checkpoint. Load that one."
             ),
             CommandStatus.CheckpointIncomplete => Conflict(
-                "checkpoint-lost",
+                "checkpoint-incomplete",
                 "Another checkpoint was begun meanwhile. Save this one again if it is still needed."
             ),
             >= CommandStatus.RegisterNotFound => FromRegisterResult(
@@ -169,7 +185,7 @@ internal static class CommandProblems
         {
             CommandStatus.NotFound => UnknownSequence(name),
             CommandStatus.RegisterNotFound => Conflict(
-                "no-format",
+                "not-a-register",
                 $"The sequence '{name}' has no format: it gives ids, which have neither texts nor dates. Ask without a date, or create another one with a format."
             ),
             CommandStatus.DateRequired => new(
@@ -182,43 +198,47 @@ internal static class CommandProblems
                 $"The period of this date was closed on {UnixTime.ToUtc(result.KeyExpiresAtMs):yyyy-MM-dd}. Date the document in an open one."
             ),
             CommandStatus.RegisterQuotaExceeded when command is ReleaseFenceCommand => Conflict(
-                "registers-full",
+                "register-quota-exceeded",
                 $"There is no room for a line for each number up to there. See that it is not mistyped; then archive what the register has: 'ordo seq register {name} --archive FILE'."
             ),
-            CommandStatus.RegisterQuotaExceeded => QuotaExceeded(result, "registers-full", QuotaResource.Registers),
+            CommandStatus.RegisterQuotaExceeded => QuotaExceeded(
+                result,
+                "register-quota-exceeded",
+                QuotaResource.Registers
+            ),
             CommandStatus.NumberVoided when command is VoidNumberCommand => Conflict(
-                "void",
+                "number-voided",
                 $"{result.Template!.Format(result.FirstValue)} is void already, since {UnixTime.ToUtc(result.KeyExpiresAtMs):yyyy-MM-dd}."
             ),
             CommandStatus.NumberVoided => Conflict(
-                "void",
+                "number-voided",
                 $"This request got {DescribeIssuedNumbers(result)} void by now. If there is a document after all, ask for another number under a new key."
             ),
             CommandStatus.NumberNotFound when command is ReleaseFenceCommand => new(
                 StatusCodes.Status400BadRequest,
-                "no-number",
+                "number-required",
                 $"'{name}' has a format: say the last number in use as it is printed, such as INV-2026-00017; one of each period that is in use. If the format changed after the backup, set it again first."
             ),
             CommandStatus.NumberNotFound => new(
                 StatusCodes.Status404NotFound,
-                "no-number",
+                "number-not-found",
                 $"'{name}' has given no number {InputText.Quote(number)}."
             ),
             CommandStatus.NumberAmbiguous => Conflict(
-                "ambiguous",
+                "number-ambiguous",
                 $"Several periods of '{name}' have given a {number}. Say the number as it is printed."
             ),
             CommandStatus.NumberArchived => Conflict(
-                "archived",
+                "number-archived",
                 $"{InputText.Quote(number)} is archived: note in the archive what became of it."
             ),
             CommandStatus.PeriodNotFound => new(
                 StatusCodes.Status404NotFound,
-                "no-period",
+                "period-not-found",
                 $"'{name}' has no such period; see 'ordo seq show {name}'."
             ),
             CommandStatus.RegisterNotEmpty => Conflict(
-                "register-kept",
+                "register-not-empty",
                 $"The register of '{name}' has numbers that are not archived. Archive them first: 'ordo seq register {name} --archive FILE'."
             ),
             CommandStatus.RegisterChanged => Conflict(
@@ -231,11 +251,11 @@ internal static class CommandProblems
                 "A format has {id} once, and what tells its periods apart: {yyyy} for years, {MM} as well for months, {dd} as well for days; such as INV-{yyyy}-{id:00000}."
             ),
             CommandStatus.FormatConflict => Conflict(
-                "formats-clash",
+                "format-conflict",
                 $"With this format two numbers of '{name}' could have the same text. Take one that differs more, in its letters for instance."
             ),
             CommandStatus.FormatImmutable => Conflict(
-                "format-stays",
+                "format-immutable",
                 $"A format changes from the next period on, and the numbers of '{name}' never start again."
             ),
             _ => throw new InvalidOperationException($"No problem belongs to {result.Status}."),
@@ -293,7 +313,7 @@ internal static class CommandProblems
         );
 
     public static Problem UnknownSequence(string name) =>
-        new(StatusCodes.Status404NotFound, "unknown-sequence", $"There is no sequence '{name}'.");
+        new(StatusCodes.Status404NotFound, "sequence-not-found", $"There is no sequence '{name}'.");
 
     public static Problem OffsetOutOfRange(TopicPage page, string topic)
     {
@@ -312,13 +332,13 @@ internal static class CommandProblems
             page.CheckpointOffset > 0 ? $"Load the checkpoint of offset {page.CheckpointOffset}, and go on" : "Go on";
         return new(
             StatusCodes.Status410Gone,
-            "history-gone",
+            "offset-out-of-range",
             $"{cause} {action} from offset {page.NextCursor.NextOffset}."
         );
     }
 
     public static Problem UnknownTopic(string name) =>
-        new(StatusCodes.Status404NotFound, "unknown-topic", $"There is no topic '{name}'.");
+        new(StatusCodes.Status404NotFound, "topic-not-found", $"There is no topic '{name}'.");
 
     // A sequence that was at its end has no next id.
     private static string FormatResumeHint(long next) =>

@@ -184,9 +184,9 @@ internal sealed class HttpFrontEnd(MemberHost host, TimeSpan deadline, int maxBo
     public static Problem ToProblem(in Failure failure) =>
         failure.Kind switch
         {
-            FailureKind.Unavailable => Problem.Unavailable("not-done", failure.Reason),
-            FailureKind.Rejected => new Problem(StatusCodes.Status409Conflict, "refused", failure.Reason),
-            _ => new Problem(StatusCodes.Status504GatewayTimeout, "unknown", failure.Reason),
+            FailureKind.Unavailable => Problem.Unavailable("unavailable", failure.Reason),
+            FailureKind.Rejected => new Problem(StatusCodes.Status409Conflict, "rejected", failure.Reason),
+            _ => new Problem(StatusCodes.Status504GatewayTimeout, "outcome-unknown", failure.Reason),
         };
 }
 

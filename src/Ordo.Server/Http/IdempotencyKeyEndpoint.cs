@@ -19,7 +19,7 @@ internal sealed class IdempotencyKeyEndpoint(HttpFrontEnd frontEnd)
             .WithApiDocs(
                 GetAsync,
                 "sequences",
-                "showKey",
+                "getIdempotencyKey",
                 "What a key got.",
                 ApiDocs.PathParameter("name", ApiSchemas.Name, "The sequence."),
                 ApiDocs.PathParameter("key", ApiSchemas.IdempotencyKey, "The key, percent-encoded."),
@@ -55,7 +55,7 @@ internal sealed class IdempotencyKeyEndpoint(HttpFrontEnd frontEnd)
         {
             new Problem(
                 StatusCodes.Status404NotFound,
-                "unknown-key",
+                "key-not-found",
                 $"The sequence '{name}' holds no key '{key}'."
             ).Write(context.Response);
         }

@@ -77,9 +77,9 @@ internal sealed class MessageEndpoints(HttpFrontEnd frontEnd, CancellationToken 
                     "How long to wait when there is no message yet, such as 500ms, 30s or 5m, which is the most."
                 ),
                 ApiDocs.QueryParameter(
-                    "as",
+                    MessageQuery.ConsumerParameter,
                     ApiSchemas.Name,
-                    "The name of the reader. With from, its place is kept first: everything before is done."
+                    "The name of the consumer. With from, its place is kept first: everything before is done."
                 ),
                 ApiDocs.ReadLevelParameter(),
                 ApiDocs.HeaderParameter(
@@ -96,7 +96,7 @@ internal sealed class MessageEndpoints(HttpFrontEnd frontEnd, CancellationToken 
                     200,
                     MessageEventStream.ContentType,
                     ApiSchemas.Text,
-                    "With Accept: text/event-stream, each message is an event when it comes. When messages are gone, an event history-gone tells where to go on, and is the last one."
+                    "With Accept: text/event-stream, each message is an event when it comes. When messages are gone, an event offset-out-of-range tells where to go on, and is the last one."
                 ),
                 ApiDocs.ProblemResponses(400, 404, 409, 410, 503, 504)
             );

@@ -151,7 +151,7 @@ internal sealed class MessageEventStream(HttpFrontEnd frontEnd, TimeProvider tim
         if (page.Kind == TopicPageKind.OffsetOutOfRange)
         {
             // A client that reconnects with this event's ID continues with the messages that are available.
-            WriteEventStart(output, "event: history-gone\n", page.NextCursor);
+            WriteEventStart(output, "event: offset-out-of-range\n", page.NextCursor);
             json.WriteStartObject();
             OffsetOutOfRangeProblem.WriteProperties(json, page);
             json.WriteEndObject();

@@ -16,7 +16,7 @@ internal sealed record MessageQuery(string Topic, TopicCursor From, string? Cons
     public const string LastEventIdHeader = "Last-Event-ID";
 
     /// <summary>The query parameter that names a consumer.</summary>
-    public const string ConsumerParameter = "as";
+    public const string ConsumerParameter = "consumer";
 
     private const int MaxWaitMs = 5 * 60 * 1000; // Boxes on the way forget a connection that is silent for longer.
 

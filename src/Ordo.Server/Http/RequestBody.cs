@@ -185,5 +185,5 @@ internal static class RequestBody
         new(StatusCodes.Status413PayloadTooLarge, "body-too-large", $"A body must be at most {maxBytes} bytes.");
 
     private static Problem CreateMediaTypeProblem(string detail) =>
-        new(StatusCodes.Status415UnsupportedMediaType, "body-type", detail);
+        new(StatusCodes.Status415UnsupportedMediaType, "unsupported-media-type", detail);
 }

@@ -50,7 +50,7 @@ internal sealed class SequenceEndpoints(HttpFrontEnd frontEnd)
             .WithApiDocs(
                 GetAsync,
                 "sequences",
-                "showSequence",
+                "getSequence",
                 "One sequence.",
                 name,
                 ApiDocs.ReadLevelParameter(),
@@ -81,7 +81,7 @@ internal sealed class SequenceEndpoints(HttpFrontEnd frontEnd)
             .WithApiDocs(
                 UpdateAsync,
                 "sequences",
-                "changeSequence",
+                "updateSequence",
                 "Changes how long a sequence keeps the keys that come from now on, or how its numbers are printed from the next period on.",
                 name,
                 ApiDocs.SessionParameters(),

@@ -50,7 +50,7 @@ internal sealed class TopicEndpoints(HttpFrontEnd frontEnd)
             .WithApiDocs(
                 GetAsync,
                 "topics",
-                "showTopic",
+                "getTopic",
                 "One topic.",
                 name,
                 ApiDocs.ReadLevelParameter(),
@@ -83,7 +83,7 @@ internal sealed class TopicEndpoints(HttpFrontEnd frontEnd)
             .WithApiDocs(
                 UpdateAsync,
                 "topics",
-                "changeTopic",
+                "updateTopic",
                 "Gives a topic other limits, which may let messages go at once. What is left out stays as it is.",
                 name,
                 ApiDocs.SessionParameters(),
@@ -114,7 +114,7 @@ internal sealed class TopicEndpoints(HttpFrontEnd frontEnd)
             .WithApiDocs(
                 MoveConsumerAsync,
                 "topics",
-                "moveReader",
+                "setConsumerOffset",
                 "Moves a reader, also back: it goes on with the message of this offset.",
                 name,
                 consumer,
@@ -129,7 +129,7 @@ internal sealed class TopicEndpoints(HttpFrontEnd frontEnd)
             .WithApiDocs(
                 RemoveConsumerAsync,
                 "topics",
-                "forgetReader",
+                "removeConsumer",
                 "Forgets a reader and its place.",
                 name,
                 consumer,

@@ -38,7 +38,7 @@ internal sealed class TransferLeaderEndpoint(HttpFrontEnd frontEnd)
             _ when leader == target || (target is null && leader != selfId) => null,
             _ => new Problem(
                 StatusCodes.Status409Conflict,
-                "not-taken-over",
+                "transfer-failed",
                 $"{(target is null ? "No other member has taken over: none is" : $"Member {target} has not taken over: it is not")} there with a vote, or too far behind. Member {leader} leads."
             ),
         };

@@ -44,7 +44,7 @@ internal static class UnmatchedRouteMiddleware
 
         new Problem(
             response.StatusCode,
-            isMethodNotAllowed ? "method" : "unknown-path",
+            isMethodNotAllowed ? "method-not-allowed" : "path-not-found",
             FormatDetail(context.Request, response, isMethodNotAllowed)
         ).Write(response);
     }

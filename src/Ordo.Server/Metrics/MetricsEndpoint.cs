@@ -23,7 +23,7 @@ internal sealed class MetricsEndpoint(RequestDelegate exporter)
             .WithApiDocs(
                 endpoint.HandleAsync,
                 "metrics",
-                "showMetrics",
+                "getMetrics",
                 "What the member counts, for Prometheus.",
                 ApiDocs.Response(200, "The figures.", "text/plain", ApiSchemas.Text)
             );

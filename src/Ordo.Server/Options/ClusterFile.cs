@@ -93,7 +93,7 @@ internal sealed class ClusterFile
                 : new
                 {
                     cluster = new { name = Guid.NewGuid(), members = Members },
-                    order = "etcd",
+                    backend = "etcd",
                     etcd = new { servers = etcdServers, prefix = new EtcdOptions([]).Prefix },
                 }; // The name makes its id.
             JsonSerializer.Serialize(writer, content, JsonSerializerOptions.Web);

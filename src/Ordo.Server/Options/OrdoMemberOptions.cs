@@ -116,8 +116,8 @@ public sealed record OrdoMemberOptions : MemberSettings
     /// <summary>Where a collector of OpenTelemetry takes metrics and traces; empty for none.</summary>
     internal string OtlpEndpoint { get; set; } = "";
 
-    /// <summary>What orders the commands: <c>members</c>, or <c>etcd</c>.</summary>
-    internal string Backend { get; set; } = "members";
+    /// <summary>The log backend: <c>raft</c> or <c>etcd</c>.</summary>
+    internal string Backend { get; set; } = "raft";
 
     internal EtcdOptions Etcd { get; set; } = new([]);
 

@@ -74,7 +74,7 @@ internal static class Settings
     );
 
     public static readonly Setting TlsCa = Setting.ForText(
-        "tls:authority",
+        "tls:ca",
         "a file in PEM",
         "The roots of the authority that certifies members: with it they speak TLS to each other.",
         o => o.Tls.Ca,
@@ -114,9 +114,9 @@ internal static class Settings
     };
 
     public static readonly Setting Backend = Setting.ForChoice(
-        "order",
-        ["members", "etcd"],
-        "Who orders the commands: the members themselves, or an etcd that is there.",
+        "backend",
+        ["raft", "etcd"],
+        "The log backend: Raft among the members, or an existing etcd cluster.",
         o => o.Backend,
         (o, value) => o.Backend = value
     );
@@ -244,7 +244,7 @@ internal static class Settings
         ),
         EtcdUser,
         Setting.ForText(
-            "etcd:authority",
+            "etcd:ca",
             "a file in PEM",
             "The roots of the authority that certifies etcd.",
             o => o.Etcd.CaFile,

@@ -172,7 +172,7 @@ internal sealed class MemberDirectory : IDisposable
     public void Dispose() => _lock.Dispose();
 
     internal static string NewQuarantineFolderName() =>
-        $"set-aside-{TimeProvider.System.GetUtcNow():yyyyMMdd'T'HHmmss}";
+        $"quarantine-{TimeProvider.System.GetUtcNow():yyyyMMdd'T'HHmmss}";
 
     private static void QuarantineFiles(IDisk disk, string folder)
     {

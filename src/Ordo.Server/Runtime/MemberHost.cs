@@ -175,8 +175,8 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
         {
             throw new MemberInvariantException(
                 _options.BackendFactory is null
-                    ? $"The order of {_options.DataDirectory} comes from an etcd: start it with {_options.SettingPrefix}order etcd, or give an empty directory."
-                    : $"{_options.DataDirectory} belongs to a cluster whose members order by themselves: leave {_options.SettingPrefix}order out, or give an empty directory."
+                    ? $"The order of {_options.DataDirectory} comes from an etcd: start it with {_options.SettingPrefix}backend etcd, or give an empty directory."
+                    : $"{_options.DataDirectory} belongs to a cluster whose members order by themselves: leave {_options.SettingPrefix}backend out, or give an empty directory."
             );
         }
     }

@@ -243,7 +243,7 @@ internal sealed class MemberMetrics : IDisposable
             stats.Position
         );
         AddGauge("ordo.sequences", "How many sequences there are.", stats => stats.SequenceCount);
-        AddGauge("ordo.keys", "The number of stored idempotency keys.", stats => stats.IdempotencyKeyCount);
+        AddGauge("ordo.idempotency_keys", "The number of stored idempotency keys.", stats => stats.IdempotencyKeyCount);
         AddGauge("ordo.register.numbers", "The number of entries in all registers.", stats =>
             stats.RegisteredNumberCount
         );
@@ -267,7 +267,7 @@ internal sealed class MemberMetrics : IDisposable
         AddGauge("ordo.pending_commands", "Commands of clients that wait at this member.", stats =>
             stats.PendingCommandCount
         );
-        AddGauge("ordo.disk.has_room", "0 while the disk is full.", stats => stats.HasFreeSpace ? 1 : 0);
+        AddGauge("ordo.disk.has_free_space", "0 while the disk is full.", stats => stats.HasFreeSpace ? 1 : 0);
     }
 
     private void RegisterActivityMetrics()
@@ -291,15 +291,15 @@ internal sealed class MemberMetrics : IDisposable
             "s",
             "The longest flush."
         );
-        AddCounter("ordo.turns", "Turns of the member's loop.", () => Interlocked.Read(ref _steps));
-        AddCounter("ordo.inputs", "Inputs that the turns took in.", () => Interlocked.Read(ref _inputs));
-        AddCounter("ordo.refused", "Requests refused because the inbox was full.", () =>
+        AddCounter("ordo.event_loop.steps", "Steps of the member's event loop.", () => Interlocked.Read(ref _steps));
+        AddCounter("ordo.event_loop.inputs", "Inputs handled by the event loop.", () => Interlocked.Read(ref _inputs));
+        AddCounter("ordo.requests.overloaded", "Requests refused because the inbox was full.", () =>
             Interlocked.Read(ref _busyRejections)
         );
         AddCounter("ordo.peer.frames_sent", "Frames sent to peers.", () => Interlocked.Read(ref _framesSent));
         AddCounter("ordo.peer.bytes_sent", "Bytes sent to peers.", () => Interlocked.Read(ref _bytesSent));
         AddCounter("ordo.snapshots", "Snapshots written.", () => SnapshotCount);
-        AddCounter("ordo.snapshots.without_room", "Snapshots that found no room on the disk.", () =>
+        AddCounter("ordo.snapshots.disk_full", "Snapshots that found no room on the disk.", () =>
             SnapshotDiskFullCount
         );
         AddCounter("ordo.repairs", "Files found damaged while the member ran, and written anew.", () => RepairCount);

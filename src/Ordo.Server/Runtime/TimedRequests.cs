@@ -8,7 +8,7 @@ namespace Ordo.Server.Runtime;
 internal sealed class TimedCommand(ICommandCallback caller, string operation, Instant startedAt, MemberMetrics metrics)
     : ICommandCallback
 {
-    private const string RejectedErrorType = "refused";
+    private const string RejectedErrorType = "rejected";
 
     /// <summary>What a command does, in the words of metrics and traces.</summary>
     public static string GetOperationName(Command command) =>
@@ -35,9 +35,9 @@ internal sealed class TimedCommand(ICommandCallback caller, string operation, In
     public static string GetErrorType(in Failure failure) =>
         failure.Kind switch
         {
-            FailureKind.Unavailable => "not-done",
+            FailureKind.Unavailable => "unavailable",
             FailureKind.Rejected => RejectedErrorType,
-            _ => "unknown",
+            _ => "outcome-unknown",
         };
 }
 

@@ -119,7 +119,7 @@ internal sealed class TracedCommand(
         AddSpan("ordo.queue", _submittedAt, dequeuedAt);
         using (
             var replicationSpan = MemberTraces.Source.StartActivity(
-                "ordo.order",
+                "ordo.replicate",
                 ActivityKind.Internal,
                 commandSpan.Context,
                 startTime: ToUtc(dequeuedAt)

@@ -39,7 +39,7 @@ public sealed partial class WriteAheadLog
     /// <summary>Notes that a segment is damaged: it is left as soon as that can be, and never used again.</summary>
     public void MarkSegmentCorrupt(string file)
     {
-        SegmentFileName.TryParseSegment(file, out var generation);
+        _ = SegmentFileName.TryParseSegment(file, out var generation);
         Volatile.Write(ref _corruptGeneration, generation);
     }
 

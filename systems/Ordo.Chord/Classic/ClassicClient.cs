@@ -1,5 +1,5 @@
 using Grpc.Core;
-using Ordo.Chord.Links;
+using Ordo.Chord.Transport;
 using Ordo.CommandLine;
 
 namespace Ordo.Chord.Classic;

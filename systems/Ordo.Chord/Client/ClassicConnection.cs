@@ -1,6 +1,6 @@
 using Grpc.Core;
 using Ordo.Chord.Classic;
-using Ordo.Chord.Links;
+using Ordo.Chord.Transport;
 using Ordo.CommandLine;
 
 namespace Ordo.Chord.Client;

@@ -1,6 +1,6 @@
 using Grpc.Core;
 using Ordo.Chord.Core;
-using Ordo.Chord.Links;
+using Ordo.Chord.Transport;
 using Ordo.Chord.V1;
 using Ordo.CommandLine;
 
@@ -46,11 +46,11 @@ internal sealed class RingClient : IDisposable
     public Task<RemoveReply> RemoveAsync(string key, CancellationToken cancellation) =>
         _client.RemoveAsync(new RemoveRequest { Key = key }, cancellationToken: cancellation).ResponseAsync;
 
-    public Task<LookUpReply> LookUpAsync(string key, CancellationToken cancellation) =>
-        _client.LookUpAsync(new LookUpRequest { Key = key }, cancellationToken: cancellation).ResponseAsync;
+    public Task<LookupReply> LookupAsync(string key, CancellationToken cancellation) =>
+        _client.LookupAsync(new LookupRequest { Key = key }, cancellationToken: cancellation).ResponseAsync;
 
     /// <summary>A node of this address from inside; the first when no id is given.</summary>
-    public Task<Description> DescribeAsync(RingId? id, CancellationToken cancellation)
+    public Task<NodeDescription> DescribeAsync(RingId? id, CancellationToken cancellation)
     {
         var request = new DescribeRequest();
         if (id is { } nodeId)

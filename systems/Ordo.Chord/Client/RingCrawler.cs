@@ -1,6 +1,6 @@
 using Grpc.Core;
 using Ordo.Chord.Core;
-using Ordo.Chord.Links;
+using Ordo.Chord.Transport;
 using Ordo.Chord.V1;
 using Ordo.Chord.Web;
 using Ordo.CommandLine;
@@ -121,7 +121,7 @@ internal sealed class RingCrawler(HostAndPort seed) : IRingInspector, IDisposabl
         var keyId = space.HashKey(key);
         try
         {
-            var lookup = await _seedClient.LookUpAsync(key, ct);
+            var lookup = await _seedClient.LookupAsync(key, ct);
             var text = lookup.Found ? await GetTextPreviewAsync(key, ct) : null;
             string[] path =
             [
@@ -164,13 +164,13 @@ internal sealed class RingCrawler(HostAndPort seed) : IRingInspector, IDisposabl
         _crawlLock.Dispose();
     }
 
-    private static IdSpace GetIdSpace(Description node) =>
+    private static IdSpace GetIdSpace(NodeDescription node) =>
         new(node.Bits, node.Hash == "sha1" ? KeyHashAlgorithm.Sha1 : KeyHashAlgorithm.Adler32);
 
     /// <summary>Itself, its companions, and those who stand around it.</summary>
-    private static IEnumerable<NodeRef> GetReferencedNodes(Description node) =>
+    private static IEnumerable<NodeRef> GetReferencedNodes(NodeDescription node) =>
         node
-            .Successors.Concat(node.Here)
+            .Successors.Concat(node.LocalNodes)
             .Append(node.Self)
             .Append(node.Predecessor)
             .Select(RingCodec.ToNode)
@@ -180,7 +180,7 @@ internal sealed class RingCrawler(HostAndPort seed) : IRingInspector, IDisposabl
     /// Each place once: where several addresses claim one, the one that answers, and a word about it.
     /// </summary>
     private static RingInfo CreateRingInfo(
-        Description seedDescription,
+        NodeDescription seedDescription,
         IReadOnlyList<NodeProbe> probes,
         bool isComplete
     )
@@ -227,12 +227,12 @@ internal sealed class RingCrawler(HostAndPort seed) : IRingInspector, IDisposabl
             space.Format(probe.Node.Id),
             probe.Node.Id.RingFraction,
             probe.Node.Address,
-            probe.Description?.Keys,
-            probe.Description?.Copies,
+            probe.Description?.KeyCount,
+            probe.Description?.ReplicaCount,
             probe.IsLive ? NodeSummary.LiveState : NodeSummary.UnresponsiveState
         );
 
-    private static NodeDetails ToNodeDetails(IdSpace space, Description node)
+    private static NodeDetails ToNodeDetails(IdSpace space, NodeDescription node)
     {
         var self = RingCodec.ToNode(node.Self)!;
         return new NodeDetails(
@@ -242,22 +242,22 @@ internal sealed class RingCrawler(HostAndPort seed) : IRingInspector, IDisposabl
             RingCodec.ToNode(node.Predecessor)?.Id.ToString(),
             [.. node.Successors.Select(RingCodec.ToNode).OfType<NodeRef>().Select(other => other.Id.ToString())],
             [.. GetFingers(node)],
-            node.Keys,
-            node.Copies,
+            node.KeyCount,
+            node.ReplicaCount,
             RingCodec.TryReadId(node.RangeStart, out var start) ? start.RingFraction : self.Id.RingFraction,
             NodeDetails.OrdoKind
         );
     }
 
-    private static IEnumerable<FingerInfo> GetFingers(Description node)
+    private static IEnumerable<FingerInfo> GetFingers(NodeDescription node)
     {
         foreach (var finger in node.Fingers)
         {
             if (RingCodec.TryReadId(finger.Start, out var start) && RingCodec.ToNode(finger.Node) is { } target)
             {
                 yield return new FingerInfo(
-                    finger.First + 1,
-                    finger.Last + 1,
+                    finger.FirstIndex + 1,
+                    finger.LastIndex + 1,
                     start.RingFraction,
                     target.Id.ToString()
                 );
@@ -280,7 +280,7 @@ internal sealed class RingCrawler(HostAndPort seed) : IRingInspector, IDisposabl
     }
 
     /// <summary>The node that the walk begins at, whatever it calls its address.</summary>
-    private async Task<Description> DescribeSeedAsync(CancellationToken ct)
+    private async Task<NodeDescription> DescribeSeedAsync(CancellationToken ct)
     {
         var description = await _seedClient.DescribeAsync(null, ct);
         return IsValid(description)
@@ -289,7 +289,7 @@ internal sealed class RingCrawler(HostAndPort seed) : IRingInspector, IDisposabl
     }
 
     private async Task<(IReadOnlyList<NodeProbe> Probes, bool IsComplete)> ProbeAllAsync(
-        Description seedDescription,
+        NodeDescription seedDescription,
         CancellationToken ct
     )
     {
@@ -338,13 +338,13 @@ internal sealed class RingCrawler(HostAndPort seed) : IRingInspector, IDisposabl
         }
     }
 
-    private static bool IsValid(Description description) =>
+    private static bool IsValid(NodeDescription description) =>
         RingCodec.ToNode(description.Self) is not null && description.Bits is >= 1 and <= RingId.Bits;
 
-    private static Description ClampCounts(Description description)
+    private static NodeDescription ClampCounts(NodeDescription description)
     {
-        description.Keys = Math.Clamp(description.Keys, 0, MaxKeyCount);
-        description.Copies = Math.Clamp(description.Copies, 0, MaxKeyCount);
+        description.KeyCount = Math.Clamp(description.KeyCount, 0, MaxKeyCount);
+        description.ReplicaCount = Math.Clamp(description.ReplicaCount, 0, MaxKeyCount);
         return description;
     }
 
@@ -374,5 +374,5 @@ internal sealed class RingCrawler(HostAndPort seed) : IRingInspector, IDisposabl
     /// <summary>What came of asking a node.</summary>
     /// <param name="IsLive">Whether somebody answered who may be it.</param>
     /// <param name="Description">What it tells of itself; null when it does not answer, or is of another make.</param>
-    private sealed record NodeProbe(NodeRef Node, bool IsLive, Description? Description);
+    private sealed record NodeProbe(NodeRef Node, bool IsLive, NodeDescription? Description);
 }

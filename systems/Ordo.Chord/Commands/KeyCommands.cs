@@ -201,7 +201,7 @@ internal static class KeyCommands
                     new
                     {
                         key,
-                        done = action,
+                        action,
                         node = address,
                     }
                 )

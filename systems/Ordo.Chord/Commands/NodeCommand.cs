@@ -1,7 +1,7 @@
 using Grpc.Core;
 using Ordo.Chord.Core;
-using Ordo.Chord.Links;
 using Ordo.Chord.Node;
+using Ordo.Chord.Transport;
 using Ordo.CommandLine;
 
 namespace Ordo.Chord.Commands;

@@ -1,7 +1,7 @@
 using System.CommandLine;
 using Grpc.Core;
 using Ordo.Chord.Client;
-using Ordo.Chord.Links;
+using Ordo.Chord.Transport;
 using Ordo.CommandLine;
 
 namespace Ordo.Chord.Commands;

@@ -59,14 +59,14 @@ internal static class RingCommand
             table.AddRow(
                 node.Label,
                 LineSanitizer.Sanitize(node.Address),
-                $"{node.Keys}",
-                $"{node.Copies}",
-                node.Id == ring.Self ? "asked" : node.State
+                $"{node.KeyCount}",
+                $"{node.ReplicaCount}",
+                node.Id == ring.Self ? "queried" : node.State
             );
         }
 
         table.Write();
-        if (ring.Problem is { } error)
+        if (ring.Error is { } error)
         {
             StandardError.WriteLine(LineSanitizer.Sanitize(error));
         }

@@ -169,7 +169,7 @@ internal static class UpCommand
                                 new
                                 {
                                     address = plan.GetAddress(i + 1),
-                                    page = plan.GetWebUrl(i + 1),
+                                    webUrl = plan.GetWebUrl(i + 1),
                                     processId = child.Id,
                                 }
                         ),

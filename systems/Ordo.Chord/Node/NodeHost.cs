@@ -5,8 +5,8 @@ using Ordo.Chord.Core;
 using Ordo.Chord.Core.Keys;
 using Ordo.Chord.Core.Maintenance;
 using Ordo.Chord.Core.Messages;
-using Ordo.Chord.Links;
-using Ordo.Chord.RegistryRing;
+using Ordo.Chord.RegistryMode;
+using Ordo.Chord.Transport;
 using Ordo.CommandLine;
 using Ordo.Primitives;
 

@@ -1,4 +1,4 @@
-using Ordo.Chord.Links;
+using Ordo.Chord.Transport;
 using Ordo.CommandLine;
 using Ordo.Storage;
 using Ordo.Systems.Hosting;

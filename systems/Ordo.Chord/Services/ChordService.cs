@@ -1,7 +1,7 @@
 using Grpc.Core;
 using Ordo.Chord.Core;
-using Ordo.Chord.Links;
 using Ordo.Chord.Node;
+using Ordo.Chord.Transport;
 using Ordo.Chord.V1;
 using OperationKind = Ordo.Chord.Core.Messages.OperationKind;
 using OutcomeKind = Ordo.Chord.Core.Messages.OutcomeKind;
@@ -14,7 +14,7 @@ namespace Ordo.Chord.Services;
 internal sealed class ChordService(Task<NodeHost> hostReady) : V1.Chord.ChordBase
 {
     /// <summary>A node as it is in this moment; null when this host has none of that id.</summary>
-    public static Description? Describe(IReadOnlyList<ChordNode> nodes, RingId? id)
+    public static NodeDescription? Describe(IReadOnlyList<ChordNode> nodes, RingId? id)
     {
         var node = id is null ? nodes[0] : nodes.FirstOrDefault(node => node.Self.Id == id);
         if (node is null)
@@ -23,7 +23,7 @@ internal sealed class ChordService(Task<NodeHost> hostReady) : V1.Chord.ChordBas
         }
 
         var keys = node.Store.CountLiveKeys(node.Range.Start, node.Self.Id);
-        return new Description
+        return new NodeDescription
         {
             Self = RingCodec.ToWire(node.Self),
             Bits = node.Options.IdSpace.Bits,
@@ -33,10 +33,10 @@ internal sealed class ChordService(Task<NodeHost> hostReady) : V1.Chord.ChordBas
             Predecessor = node.Table.Predecessor is { } predecessor ? RingCodec.ToWire(predecessor) : null,
             Successors = { node.Table.Successors.Select(RingCodec.ToWire) },
             Fingers = { GetFingerRanges(node) },
-            Keys = keys,
-            Copies = node.Store.LiveKeyCount - keys,
+            KeyCount = keys,
+            ReplicaCount = node.Store.LiveKeyCount - keys,
             RangeStart = RingCodec.ToWire(node.Range.Start),
-            Here = { nodes.Select(localNode => RingCodec.ToWire(localNode.Self)) },
+            LocalNodes = { nodes.Select(localNode => RingCodec.ToWire(localNode.Self)) },
         };
     }
 
@@ -54,8 +54,8 @@ internal sealed class ChordService(Task<NodeHost> hostReady) : V1.Chord.ChordBas
 
             yield return new Finger
             {
-                First = first,
-                Last = last,
+                FirstIndex = first,
+                LastIndex = last,
                 Start = RingCodec.ToWire(node.Options.IdSpace.GetFingerStart(node.Self.Id, first)),
                 Node = RingCodec.ToWire(fingers[first] ?? node.Self),
             };
@@ -111,7 +111,7 @@ internal sealed class ChordService(Task<NodeHost> hostReady) : V1.Chord.ChordBas
         };
     }
 
-    public override async Task<LookUpReply> LookUp(LookUpRequest request, ServerCallContext context)
+    public override async Task<LookupReply> Lookup(LookupRequest request, ServerCallContext context)
     {
         var (host, outcome) = await GrpcOperations.ExecuteAsync(
             hostReady,
@@ -121,15 +121,15 @@ internal sealed class ChordService(Task<NodeHost> hostReady) : V1.Chord.ChordBas
             context.CancellationToken
         );
         var keyId = host.Options.IdSpace.HashKey(request.Key);
-        return new LookUpReply
+        return new LookupReply
         {
-            Place = RingCodec.ToWire(keyId),
+            KeyId = RingCodec.ToWire(keyId),
             Path = { outcome.Path.Select(RingCodec.ToWire) },
             Found = outcome.Kind == OutcomeKind.Success,
         };
     }
 
-    public override async Task<Description> Describe(DescribeRequest request, ServerCallContext context)
+    public override async Task<NodeDescription> Describe(DescribeRequest request, ServerCallContext context)
     {
         var host = await hostReady.WaitAsync(context.CancellationToken);
         RingId? id = null;

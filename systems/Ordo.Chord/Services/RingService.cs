@@ -1,7 +1,7 @@
 using Grpc.Core;
 using Ordo.Chord.Core.Maintenance;
-using Ordo.Chord.Links;
 using Ordo.Chord.Node;
+using Ordo.Chord.Transport;
 using Ordo.Chord.V1;
 
 namespace Ordo.Chord.Services;
@@ -19,11 +19,11 @@ internal sealed class RingService(Task<NodeHost> hostReady, CancellationToken st
     /// </summary>
     private const int LargeMessageBytes = 32 * 1024;
 
-    public override async Task<KindReply> Kind(KindRequest request, ServerCallContext context)
+    public override async Task<GetRingInfoResponse> GetRingInfo(GetRingInfoRequest request, ServerCallContext context)
     {
         if (!hostReady.IsCompletedSuccessfully)
         {
-            return new KindReply();
+            return new GetRingInfoResponse();
         }
 
         var host = await hostReady;
@@ -35,10 +35,13 @@ internal sealed class RingService(Task<NodeHost> hostReady, CancellationToken st
                     .ToList(),
             context.CancellationToken
         );
-        return new KindReply { Ring = NodeHost.GetRingName(host.Options), Here = { localNodes } };
+        return new GetRingInfoResponse { Ring = NodeHost.GetRingName(host.Options), LocalNodes = { localNodes } };
     }
 
-    public override async Task<TalkEnd> Talk(IAsyncStreamReader<Batch> requestStream, ServerCallContext context)
+    public override async Task<SendMessagesResponse> SendMessages(
+        IAsyncStreamReader<Batch> requestStream,
+        ServerCallContext context
+    )
     {
         var host = await hostReady.WaitAsync(context.CancellationToken);
         var localRingName = NodeHost.GetRingName(host.Options);
@@ -70,7 +73,7 @@ internal sealed class RingService(Task<NodeHost> hostReady, CancellationToken st
             // Whoever speaks here finds out that the stream has ended.
         }
 
-        return new TalkEnd();
+        return new SendMessagesResponse();
     }
 
     private static async ValueTask HandleEnvelopeAsync(

@@ -8,33 +8,33 @@ namespace Ordo.Chord.Web;
 /// </param>
 /// <param name="Replicas">On how many nodes a key lies, its owner included.</param>
 /// <param name="Nodes">All nodes known to be in the ring, clockwise from place zero.</param>
-/// <param name="Problem">One sentence on why the picture may be incomplete, or null.</param>
+/// <param name="Error">One sentence on why the picture may be incomplete, or null.</param>
 internal sealed record RingInfo(
     string Self,
     int Bits,
     string Mode,
     int Replicas,
     IReadOnlyList<NodeSummary> Nodes,
-    string? Problem
+    string? Error
 );
 
 /// <summary>One node of the ring.</summary>
 /// <param name="Id">Its place, 40 hexadecimal digits in lower case.</param>
 /// <param name="Label">Its place for people: the number, or the first eight digits of a long one.</param>
-/// <param name="Turn">How far around the ring it stands: 0 at the top, rising clockwise, below 1.</param>
+/// <param name="RingFraction">How far around the ring it stands: 0 at the top, rising clockwise, below 1.</param>
 /// <param name="Address">Where it listens, <c>host:port</c>.</param>
-/// <param name="Keys">How many keys it owns, or null where it does not tell.</param>
-/// <param name="Copies">How many keys of other nodes it holds copies of, or null where it does not tell.</param>
+/// <param name="KeyCount">How many keys it owns, or null where it does not tell.</param>
+/// <param name="ReplicaCount">How many keys of other nodes it holds copies of, or null where it does not tell.</param>
 /// <param name="State">
 /// <see cref="LiveState"/>, or <see cref="UnresponsiveState"/> for a node that did not answer lately and is not removed yet.
 /// </param>
 internal sealed record NodeSummary(
     string Id,
     string Label,
-    double Turn,
+    double RingFraction,
     string Address,
-    long? Keys,
-    long? Copies,
+    long? KeyCount,
+    long? ReplicaCount,
     string State
 )
 {
@@ -42,7 +42,7 @@ internal sealed record NodeSummary(
     public const string LiveState = "live";
 
     /// <summary>The <see cref="State"/> of a node that did not answer lately.</summary>
-    public const string UnresponsiveState = "silent";
+    public const string UnresponsiveState = "unresponsive";
 }
 
 /// <summary>One node and what it knows of others.</summary>
@@ -50,13 +50,13 @@ internal sealed record NodeSummary(
 /// <param name="Address">Where it listens, <c>host:port</c>.</param>
 /// <param name="Predecessor">The id of the node before it, or null while it knows none.</param>
 /// <param name="Successors">The ids of the nodes after it, nearest first.</param>
-/// <param name="Keys">How many keys it owns, or null where it does not tell.</param>
-/// <param name="Copies">How many keys of other nodes it holds copies of, or null where it does not tell.</param>
-/// <param name="OwnsFrom">
-/// It owns the places after this turn up to its own; the whole ring where this is its own turn.
+/// <param name="KeyCount">How many keys it owns, or null where it does not tell.</param>
+/// <param name="ReplicaCount">How many keys of other nodes it holds copies of, or null where it does not tell.</param>
+/// <param name="RangeStartFraction">
+/// It owns the places after this fraction up to its own; the whole ring where this is its own fraction.
 /// </param>
 /// <param name="Kind">
-/// <see cref="OrdoKind"/>, or <see cref="ClassicKind"/> if it speaks only the teaching protocol; null if silent.
+/// <see cref="OrdoKind"/>, or <see cref="ClassicKind"/> if it speaks only the teaching protocol; null if unresponsive.
 /// </param>
 internal sealed record NodeDetails(
     string Id,
@@ -65,9 +65,9 @@ internal sealed record NodeDetails(
     string? Predecessor,
     IReadOnlyList<string> Successors,
     IReadOnlyList<FingerInfo> Fingers,
-    long? Keys,
-    long? Copies,
-    double OwnsFrom,
+    long? KeyCount,
+    long? ReplicaCount,
+    double RangeStartFraction,
     string? Kind
 )
 {
@@ -79,27 +79,27 @@ internal sealed record NodeDetails(
 }
 
 /// <summary>Fingers of consecutive numbers that lead to the same node.</summary>
-/// <param name="First">
+/// <param name="FirstIndex">
 /// The number of the first one; finger i begins 2^(i − 1) places after the node, and i counts from 1.
 /// </param>
-/// <param name="StartTurn">Where the first one begins, 0 to 1.</param>
+/// <param name="StartFraction">Where the first one begins, 0 to 1.</param>
 /// <param name="Node">The id of the first node at that place or after it.</param>
-internal sealed record FingerInfo(int First, int Last, double StartTurn, string Node);
+internal sealed record FingerInfo(int FirstIndex, int LastIndex, double StartFraction, string Node);
 
 /// <summary>The way of one lookup.</summary>
-/// <param name="Turn">The key's place, 0 to 1.</param>
+/// <param name="RingFraction">The key's place, 0 to 1.</param>
 /// <param name="Path">The ids of the nodes that were asked, in order: the one that began, …, the owner.</param>
 /// <param name="Owner">The id of the node that the key belongs to; empty when the lookup failed.</param>
 /// <param name="Found">Whether there is a text under the key.</param>
 /// <param name="Text">The text, or the beginning of a long one; null when there is none.</param>
-/// <param name="Problem">One sentence on why the lookup failed, or null.</param>
+/// <param name="Error">One sentence on why the lookup failed, or null.</param>
 internal sealed record LookupInfo(
     string Key,
-    string Place,
-    double Turn,
+    string KeyId,
+    double RingFraction,
     IReadOnlyList<string> Path,
     string Owner,
     bool Found,
     string? Text,
-    string? Problem
+    string? Error
 );

@@ -113,7 +113,8 @@ internal sealed class IdServer
             if (message is LegacyUpdateId && _links.GetValueOrDefault(sender) is not { IsLegacy: true })
             {
                 throw new XmlRpcFaultException(
-                    $"Server {_settings.ServerNumber} accepts update_id only when it knows that server 1 is foreign."
+                    $"Server {_settings.ServerNumber} accepts update_id only when it knows that "
+                        + "server 1 is a legacy server."
                 );
             }
 

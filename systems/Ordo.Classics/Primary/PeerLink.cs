@@ -8,14 +8,14 @@ namespace Ordo.Classics.Primary;
 /// <summary>Sends one server's messages to another server, in order and with one call at a time.</summary>
 /// <remarks>
 /// The link repeats nothing. It reports a failed call to the node, whose protocol recovers from lost messages. For a
-/// foreign server, it translates updates to the published <c>update_id</c>.
+/// legacy server, it translates updates to the published <c>update_id</c>.
 /// </remarks>
 internal sealed class PeerLink(int peer, Uri address, PeerProtocol protocol, NodeSettings settings, ServerLog log)
 {
     private const int MaxQueuedMessages = 16_384;
     private const int MaxMessagesPerCall = 64;
 
-    /// <summary>A foreign primary may serve one call at a time, and the original one takes a second for each.</summary>
+    /// <summary>A legacy primary may serve one call at a time, and the original one takes a second for each.</summary>
     private static readonly TimeSpan LegacyPrimaryTimeout = TimeSpan.FromSeconds(30);
 
     private readonly Channel<Message> _messages = Channel.CreateBounded<Message>(MaxQueuedMessages);
@@ -52,7 +52,7 @@ internal sealed class PeerLink(int peer, Uri address, PeerProtocol protocol, Nod
                     log.Error($"Server {peer} rejected a call of server {settings.ServerNumber}: {error.Message}");
                 }
 
-                // Another kind of server may come back on that port, but a foreign primary is not probed again.
+                // Another kind of server may come back on that port, but a legacy primary is not probed again.
                 _kind = _kind == PeerKind.Legacy ? PeerKind.Legacy : PeerKind.Unknown;
                 _lastLegacyUpdateId = 0;
                 Dequeue(MaxQueuedMessages);
@@ -85,7 +85,7 @@ internal sealed class PeerLink(int peer, Uri address, PeerProtocol protocol, Nod
             return;
         }
 
-        // Heartbeats are also sent to a foreign server. Its faults show that it is still running, and still foreign.
+        // Heartbeats are also sent to a legacy server. Its faults show that it is still a running legacy server.
         if (!IsLegacy || batch is not [UpdateId { RequestIds.Count: > 0 }])
         {
             _kind = await CallOrdoServerAsync(client, batch, stop);

@@ -10,7 +10,7 @@ namespace Ordo.Classics.Primary;
 /// </remarks>
 internal sealed class PeerProtocol(OrderingProtocol protocol, NodeSettings settings)
 {
-    /// <summary>An Ordo server rejects a call with this fault code. Any other code reveals a foreign server.</summary>
+    /// <summary>An Ordo server rejects a call with this fault code. Any other code reveals a legacy server.</summary>
     public const int RejectedFaultCode = 409;
 
     private const string UpdateIdMethod = "update_id";

@@ -42,7 +42,7 @@ internal sealed class ClientGrpcService(RaftLabServer server) : ClientService.Cl
     public override Task<GetLeaderResponse> GetLeader(EmptyMessage request, ServerCallContext context) =>
         Task.FromResult(RaftGrpcService.ToResponse(server.GetLeader()));
 
-    public override Task<EmptyMessage> Suspend(SuspendWholeRequest request, ServerCallContext context)
+    public override Task<EmptyMessage> Suspend(SuspendSecondsRequest request, ServerCallContext context)
     {
         server.Suspend(request.Value);
         return Task.FromResult(new EmptyMessage());
@@ -58,14 +58,14 @@ internal sealed class ClientGrpcService(RaftLabServer server) : ClientService.Cl
 /// <summary>The same for the clients of ummagumm-a.</summary>
 internal sealed class SnakeCaseClientGrpcService(RaftLabServer server) : Wire.Raft.RaftBase
 {
-    public override Task<GetLeaderAnswer> get_leader(EmptyMessage request, ServerCallContext context) =>
+    public override Task<GetLeaderReply> get_leader(EmptyMessage request, ServerCallContext context) =>
         Task.FromResult(
             server.GetLeader() is { } leader
-                ? new GetLeaderAnswer
+                ? new GetLeaderReply
                 {
                     Leader = new GetLeaderPosAnswer { LeaderId = (uint)leader.Id, LeaderAddress = $"{leader.Address}" },
                 }
-                : new GetLeaderAnswer { EmptyMessage = new EmptyMessage() }
+                : new GetLeaderReply { EmptyMessage = new EmptyMessage() }
         );
 
     public override Task<EmptyMessage> suspend(SuspendRequest request, ServerCallContext context)

@@ -10,7 +10,7 @@ namespace Ordo.Classics.Raft;
 /// </summary>
 /// <remarks>
 /// There is no disk, so every write counts as flushed at once. <see cref="RaftMachine"/> trusts its peers and stops on
-/// a message that Raft cannot produce. Here anyone can call, and foreign servers deviate from Raft, so each request is
+/// a message that Raft cannot produce. Here anyone can call, and legacy servers deviate from Raft, so each request is
 /// validated first.
 /// </remarks>
 internal sealed class RaftLabNode

@@ -223,7 +223,7 @@ internal sealed class RaftLabServer : IAsyncDisposable
 
     private RaftService.RaftServiceClient CreatePeerClient(MemberId server) => new(_channels[server.Value - 1]);
 
-    /// <summary>Forwards a write on <c>ClientService</c>, because a foreign leader accepts it only there.</summary>
+    /// <summary>Forwards a write on <c>ClientService</c>, because a legacy leader accepts it only there.</summary>
     private async Task<SetValResponse> ForwardAsync(MemberId leader, SetValRequest request)
     {
         var client = new ClientService.ClientServiceClient(_channels[leader.Value - 1]);

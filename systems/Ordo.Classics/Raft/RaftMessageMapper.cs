@@ -7,13 +7,13 @@ namespace Ordo.Classics.Raft;
 
 /// <summary>Translates between the messages of the Raft state machine and the lab's gRPC requests.</summary>
 /// <remarks>
-/// A command is stored as a serialized <see cref="Wire.Entry"/> without index and term, so that a command of a foreign
+/// A command is stored as a serialized <see cref="Wire.Entry"/> without index and term, so that a command of a legacy
 /// leader is passed on unchanged.
 /// </remarks>
 internal static class RaftMessageMapper
 {
     /// <summary>
-    /// The key of a no-op, which clients cannot set. A no-op needs a key and a value, because a foreign server unpacks
+    /// The key of a no-op, which clients cannot set. A no-op needs a key and a value, because a legacy server unpacks
     /// every command into these two and fails on an empty one.
     /// </summary>
     public const string NoOpKey = "";
@@ -149,6 +149,6 @@ internal static class RaftMessageMapper
         return request;
     }
 
-    /// <summary>Foreign servers send -1 for "no entry", where the paper has 0.</summary>
+    /// <summary>Legacy servers send -1 for "no entry", where the paper has 0.</summary>
     private static int ClampToZero(int value) => Math.Max(value, 0);
 }

@@ -133,7 +133,7 @@ internal sealed class MulticastLoop(
                 {
                     await group.SubmitAsync(new GroupChange.RecordRequests(frontEndId, requests), stop);
                 }
-                catch (OrdoUnavailableException)
+                catch (OrdoException failure) when (failure is OrdoUnavailableException or OrdoRejectedException)
                 {
                     Interlocked.Add(ref _unreportedRequests, requests);
                     throw;
@@ -263,7 +263,10 @@ internal sealed class MulticastLoop(
             _links[other] =
                 other == current.ForeignMember?.Incarnation
                     ? new HttpMulticastLink(current.ForeignMember.Address, current.ForeignMember.View, address, stop)
-                    : new WebSocketMulticastLink(new Uri($"ws://{current.Addresses[other]}/order/{incarnation}"), stop);
+                    : new WebSocketMulticastLink(
+                        new Uri($"ws://{current.Addresses[other]}/multicast/{incarnation}"),
+                        stop
+                    );
         }
     }
 

@@ -142,7 +142,7 @@ internal static class TierEndpoints
                 : registry.FrontEnds.FirstOrDefault(server => !unreachable.Contains(server.Address))?.Address;
             if (server is null || await isReachable(server))
             {
-                return server ?? throw new RequestFailedException("No server is there");
+                return server ?? throw new RequestFailedException("No front end is available");
             }
 
             await (

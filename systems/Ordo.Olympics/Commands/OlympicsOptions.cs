@@ -42,7 +42,7 @@ internal sealed class OlympicsOptions
         IPAddress.Loopback
     );
     private readonly Option<int> _databasePort = PortOption("--db_port", "Its port.", 8000);
-    private readonly Option<string> _raffleOrder = new("--order")
+    private readonly Option<string> _raffleOrder = new("--raffle_order")
     {
         Description = "Whose order of requests the raffle goes by: the front-ends', or that of the cluster's log.",
         DefaultValueFactory = _ => "lamport",
@@ -88,7 +88,7 @@ internal sealed class OlympicsOptions
         BooleanOption("--is_raffle", "Whether every hundredth request may win.");
     public Option<TimeSpan?> PullInterval { get; } =
         CliOptions.SecondsOption(
-            "--pull_every",
+            "--pull_interval",
             "Front-ends look for new scores so often, instead of having each at once.",
             0.01,
             3600
@@ -200,7 +200,7 @@ internal sealed class OlympicsOptions
         if (UsesFileStore(parseResult) && parseResult.GetValue(PullInterval) is not null)
         {
             throw new CommandException(
-                "With --store files, front ends have no cache. Remove --pull_every, or use --store replicated.",
+                "With --store files, front ends have no cache. Remove --pull_interval, or use --store replicated.",
                 CommandException.UsageExitCode
             );
         }

@@ -126,7 +126,7 @@ internal sealed class OlympicsServer : IAsyncDisposable
                 _replicas.Add(replica);
                 return replica;
             }
-            catch (OrdoUnavailableException failure) when (failure is not OrdoRejectedException)
+            catch (OrdoUnavailableException failure)
             {
                 StandardError.WriteLine(
                     $"Waiting for a quorum of the database and front ends 0 and 1: {failure.Message}"

@@ -14,8 +14,8 @@ internal sealed record ForeignMember(int Pid, long Incarnation, string Address, 
 /// <summary>A command that changes the group.</summary>
 [JsonDerivedType(typeof(Join), "join")]
 [JsonDerivedType(typeof(Leave), "leave")]
-[JsonDerivedType(typeof(CompleteView), "complete")]
-[JsonDerivedType(typeof(RecordRequests), "taken")]
+[JsonDerivedType(typeof(CompleteView), "complete-view")]
+[JsonDerivedType(typeof(RecordRequests), "record-requests")]
 [JsonDerivedType(typeof(DrawWinner), "draw")]
 internal abstract record GroupChange
 {

@@ -30,14 +30,14 @@ internal sealed record ServerEntry(
 }
 
 /// <summary>What can happen to the servers.</summary>
-[JsonDerivedType(typeof(Heartbeat), "beat")]
-[JsonDerivedType(typeof(MarkUnresponsive), "silence")]
-[JsonDerivedType(typeof(AssignClient), "take")]
-[JsonDerivedType(typeof(AdjustClientCount), "count")]
+[JsonDerivedType(typeof(Heartbeat), "heartbeat")]
+[JsonDerivedType(typeof(MarkUnresponsive), "mark-unresponsive")]
+[JsonDerivedType(typeof(AssignClient), "assign-client")]
+[JsonDerivedType(typeof(AdjustClientCount), "adjust-client-count")]
 [JsonDerivedType(typeof(AcquireElectionLock), "lock")]
 [JsonDerivedType(typeof(ReleaseElectionLock), "unlock")]
 [JsonDerivedType(typeof(SetLeader), "elect")]
-[JsonDerivedType(typeof(SetSubscription), "listen")]
+[JsonDerivedType(typeof(SetSubscription), "set-subscription")]
 [JsonDerivedType(typeof(SetStore), "set-store")]
 [JsonDerivedType(typeof(SetScoreDirectory), "set-score-directory")]
 internal abstract record RegistryChange

@@ -8,7 +8,7 @@ namespace Ordo.Olympics.Web;
 /// <param name="addresses">Where each server listens, in the order in which they were started.</param>
 internal sealed class LocalServerController(IReadOnlyList<string> addresses)
 {
-    private const string CommandPrefix = "The scoreboard says:";
+    private const string CommandPrefix = "Scoreboard command:";
 
     /// <summary>What a button can say.</summary>
     public static IReadOnlyList<string> Actions { get; } = ["kill", "start"];

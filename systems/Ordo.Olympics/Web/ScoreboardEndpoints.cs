@@ -71,7 +71,7 @@ internal sealed class ScoreboardEndpoints(
         context.Response.Headers.CacheControl = "no-store";
         context.Response.Headers.AccessControlAllowOrigin = "*";
         await Results
-            .Text($$"""{"version":"{{version}}","picture":{{statusJson}}}""", "application/json")
+            .Text($$"""{"version":"{{version}}","status":{{statusJson}}}""", "application/json")
             .ExecuteAsync(context);
     }
 
@@ -134,7 +134,7 @@ internal sealed class ScoreboardEndpoints(
         var (logRaffle, winners) = multicast.ClusterLogRaffle;
         var multicastRaffle = multicast.Raffle;
         var board = _board;
-        var (rows, newest) = (board.Rows, board.LastChange);
+        var (rows, lastChange) = (board.Rows, board.LastChange);
         var (servers, leader) = registry.Read(state =>
             (RegistryState.SortInRingOrder(state.Servers.Values).ToList(), state.Leader)
         );
@@ -142,7 +142,7 @@ internal sealed class ScoreboardEndpoints(
         {
             registry.IsCurrent,
             StoreError = _storeError,
-            HasButtons = controlServer is not null,
+            CanControlServers = controlServer is not null,
             Medals = ScoreService.Teams.ToDictionary(
                 team => team,
                 team => ScoreService.FormatRow(ScoreService.Medals, rows.GetValueOrDefault(team)).Values
@@ -151,23 +151,27 @@ internal sealed class ScoreboardEndpoints(
                 eventName => eventName,
                 eventName => ScoreService.FormatRow(ScoreService.Teams, rows.GetValueOrDefault(eventName)).Values
             ),
-            Newest = newest,
+            LastChange = lastChange,
             Servers = servers.Select(server => new
             {
                 server.Address,
                 Number = server.FrontEndId,
                 Tier = $"{server.Tier}",
-                IsSilent = server.IsUnresponsive,
+                server.IsUnresponsive,
                 Clients = server.ClientCount,
                 Offset = server.ClockOffset,
-                Leads = server.Address == leader,
+                IsLeader = server.Address == leader,
             }),
             Orders = new[]
             {
-                new { Count = multicastRaffle?.RequestCount, Latest = multicastRaffle?.RecentSenders.ToArray() ?? [] },
-                new { Count = (long?)logRaffle.RequestCount, Latest = logRaffle.RecentSenders.ToArray() },
+                new
+                {
+                    Count = multicastRaffle?.RequestCount,
+                    RecentSenders = multicastRaffle?.RecentSenders.ToArray() ?? [],
+                },
+                new { Count = (long?)logRaffle.RequestCount, RecentSenders = logRaffle.RecentSenders.ToArray() },
             },
-            Raffle = multicast.UsesClusterLog ? 1 : 0,
+            RaffleOrderIndex = multicast.UsesClusterLog ? 1 : 0,
             Winners = winners,
         };
     }

@@ -58,7 +58,7 @@ internal static class ReceiveCommand
             Description =
                 "Let a file take the place of one that bears its name; without it the new one becomes NAME.1, NAME.2, …",
         };
-        var hidden = new Option<bool>("--hidden")
+        var hidden = new Option<bool>("--allow-hidden")
         {
             Description =
                 "Take names with a part that begins with a dot, such as .bashrc or .ssh/authorized_keys; without it they are refused.",

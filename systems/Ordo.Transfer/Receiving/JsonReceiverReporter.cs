@@ -8,7 +8,7 @@ namespace Ordo.Transfer.Receiving;
 /// <summary>Prints a line of JSON for each file that is stored or given up.</summary>
 internal sealed class JsonReceiverReporter(Action<string> print, Action<string> warn) : IReceiverReporter
 {
-    private const string DroppedEventName = "dropped";
+    private const string InterruptedEventName = "interrupted";
 
     public void OnReady()
     {
@@ -31,7 +31,7 @@ internal sealed class JsonReceiverReporter(Action<string> print, Action<string> 
                 JsonText.Serialize(
                     new
                     {
-                        @event = DroppedEventName,
+                        @event = InterruptedEventName,
                         name = start.Name,
                         received,
                         size = start.TotalSize,
@@ -50,7 +50,7 @@ internal sealed class JsonReceiverReporter(Action<string> print, Action<string> 
                 {
                     @event = "stored",
                     name,
-                    asked = requestedName,
+                    requestedName,
                     size,
                     from = $"{from.FormatAddress()}:{from.Port}",
                 }
@@ -78,15 +78,15 @@ internal sealed class JsonReceiverReporter(Action<string> print, Action<string> 
     }
 
     /// <summary>The line that stands for lines nobody has read in time.</summary>
-    public static string FormatDropNotice(long lines) => JsonText.Serialize(new { @event = "lost", lines });
+    public static string FormatDropNotice(long lines) => JsonText.Serialize(new { @event = "lines-dropped", lines });
 
     private static string GetEventName(FileFailureKind kind) =>
         kind switch
         {
-            FileFailureKind.Rejected => "refused",
+            FileFailureKind.Rejected => "rejected",
             FileFailureKind.WriteFailed => "failed",
-            FileFailureKind.DigestMismatch => "damaged",
-            _ => DroppedEventName,
+            FileFailureKind.DigestMismatch => "digest-mismatch",
+            _ => InterruptedEventName,
         };
 
     public void Warn(string line) => warn(line);

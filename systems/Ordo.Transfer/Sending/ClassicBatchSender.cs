@@ -46,7 +46,8 @@ internal sealed class ClassicBatchSender(
     /// <summary>Sends one.</summary>
     /// <param name="supportsFastMode">Whether to show that this sender can do more.</param>
     /// <returns>
-    /// <c>UpgradeToFastMode</c>: the other side can do more, nothing is sent; <c>Done</c>: it is sent; null: it has a problem.
+    /// <c>UpgradeToFastMode</c>: the other side can do more, nothing is sent; <c>Done</c>: it is sent; null: it has a
+    /// problem.
     /// </returns>
     /// <exception cref="CommandException">
     /// The server does not answer, so that there is no sense in trying the next.

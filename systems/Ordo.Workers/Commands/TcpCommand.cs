@@ -21,7 +21,7 @@ internal static class TcpCommand
         );
         var host = ServerArguments.HostOption();
         var full = new Option<bool>("--full") { Description = "Put the number in front of the answer: '7 is prime'." };
-        var lines = new Option<bool>("--lines")
+        var lines = new Option<bool>("--newline")
         {
             Description = "End each answer with a new line, which the existing clients do not expect.",
         };

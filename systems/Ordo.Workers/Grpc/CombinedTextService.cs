@@ -2,12 +2,12 @@ using Google.Protobuf;
 using Grpc.Core;
 using Ordo.Workers.Core.Arithmetic;
 using Ordo.Workers.Core.Texts;
-using Ordo.Workers.Grpc.Facade;
+using Ordo.Workers.Grpc.Combined;
 
 namespace Ordo.Workers.Grpc;
 
 /// <summary>
-/// <c>Service</c>: the same work for clients of another implementation (facade.proto is the reference).
+/// <c>Service</c>: the same work for clients of another implementation (combined.proto is the reference).
 /// </summary>
 internal sealed class CombinedTextService(CancellationToken stopping) : Service.ServiceBase
 {

@@ -4,7 +4,7 @@ using Ordo.Systems.Hosting;
 
 namespace Ordo.Workers.Grpc;
 
-/// <summary>A port on which the three services and the facade answer.</summary>
+/// <summary>A port on which the three services and the combined service answer.</summary>
 internal sealed class GrpcServer : IAsyncDisposable
 {
     /// <summary>A user who ends the server waits for that; only a client that reads nothing takes so long.</summary>

@@ -17,7 +17,7 @@ internal sealed class BackgroundLineReader
     /// <param name="onLineRead">Is called by that thread after each line, and after the last.</param>
     public BackgroundLineReader(TextReader input, Action onLineRead)
     {
-        var thread = new Thread(() => ReadAll(input, onLineRead)) { IsBackground = true, Name = "typed lines" };
+        var thread = new Thread(() => ReadAll(input, onLineRead)) { IsBackground = true, Name = "stdin reader" };
         thread.Start();
     }
 

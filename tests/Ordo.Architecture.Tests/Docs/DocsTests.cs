@@ -20,8 +20,8 @@ public sealed class DocsTests
 
     private static IEnumerable<string> DocumentedCommands =>
         Repository
-            .EnumerateFiles(["docs/moving", "systems"], "*.md")
-            .Concat(["README.md", "CONTRIBUTING.md", "docs/BENCHMARKS.md"])
+            .EnumerateFiles(["docs/migration", "systems"], "*.md")
+            .Concat(["README.md", "CONTRIBUTING.md", "docs/BENCHMARKS.md", "docs/CLI.md"])
             .SelectMany(page => MarkdownParser.GetShellCommands(ReadPage(page)));
 
     [Fact]

@@ -17,14 +17,14 @@ internal static partial class MarkdownParser
     public static IEnumerable<string> GetOrdoCommandNames(IEnumerable<string> commands) =>
         commands
             .SelectMany(command => OrdoCommandRegex().Matches(command))
-            .Select(match => match.Groups["verb"].Value)
+            .Select(match => match.Groups["command"].Value)
             .Distinct(StringComparer.Ordinal);
 
     /// <summary>The verbs that the executable's own help lists.</summary>
     public static IReadOnlyList<string> GetCommandNamesFromHelp(string help)
     {
         var section = HelpCommandsSectionRegex().Match(help.ReplaceLineEndings("\n")).Groups["body"].Value;
-        return [.. HelpCommandEntryRegex().Matches(section).Select(entry => entry.Groups["verb"].Value)];
+        return [.. HelpCommandEntryRegex().Matches(section).Select(entry => entry.Groups["command"].Value)];
     }
 
     /// <summary>The relative targets of the links of a page, without what stands behind <c>#</c>.</summary>
@@ -44,7 +44,7 @@ internal static partial class MarkdownParser
     [GeneratedRegex(@"(^|\s)#.*$", RegexOptions.ExplicitCapture, RegexDefaults.TimeoutMs)]
     private static partial Regex CommentRegex();
 
-    [GeneratedRegex(@"(^|[\s(])\./ordo +(?<verb>[a-z]+)", RegexOptions.ExplicitCapture, RegexDefaults.TimeoutMs)]
+    [GeneratedRegex(@"(^|[\s(])\./ordo +(?<command>[a-z]+)", RegexOptions.ExplicitCapture, RegexDefaults.TimeoutMs)]
     private static partial Regex OrdoCommandRegex();
 
     [GeneratedRegex(
@@ -55,7 +55,7 @@ internal static partial class MarkdownParser
     private static partial Regex HelpCommandsSectionRegex();
 
     [GeneratedRegex(
-        @"^ {1,4}(?<verb>[a-z]+)\b",
+        @"^ {1,4}(?<command>[a-z]+)\b",
         RegexOptions.Multiline | RegexOptions.ExplicitCapture,
         RegexDefaults.TimeoutMs
     )]

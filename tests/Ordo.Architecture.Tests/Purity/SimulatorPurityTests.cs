@@ -8,8 +8,8 @@ namespace Ordo.Architecture.Tests.Purity;
 /// </summary>
 public sealed class SimulatorPurityTests
 {
-    private const string StepMethod = "Ordo.Replication.Member.Turn";
-    private const string EndStepMethod = "Ordo.Replication.Member.EndTurn";
+    private const string StepMethod = "Ordo.Replication.Member.Step";
+    private const string EndStepMethod = "Ordo.Replication.Member.EndStep";
 
     private static readonly string[] BannedTypePrefixes =
     [
@@ -56,7 +56,7 @@ public sealed class SimulatorPurityTests
                 $"does not call {StepMethod}",
                 $"does not call {EndStepMethod}",
                 "does not build an Ordo.Replication.Member",
-                "takes System.Net.Sockets.Socket",
+                "uses System.Net.Sockets.Socket",
             ],
             FindViolations(references)
         );
@@ -91,7 +91,7 @@ public sealed class SimulatorPurityTests
 
         foreach (var type in FindBannedTypes(references))
         {
-            yield return $"takes {type}";
+            yield return $"uses {type}";
         }
     }
 

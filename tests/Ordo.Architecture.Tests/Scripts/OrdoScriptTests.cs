@@ -170,7 +170,7 @@ public sealed class OrdoScriptTests : IDisposable
                 _sandbox.WriteFile("proto/ordo/v1/ordo.proto", "");
                 break;
             case "first system":
-                _sandbox.WriteFile("systems/Ordo.Jigsaw/SystemVerb.cs", "");
+                _sandbox.WriteFile("systems/Ordo.Jigsaw/SystemCommand.cs", "");
                 break;
             case "build gone":
                 Directory.Delete(_sandbox.GetFullPath("artifacts/run/build-1"), recursive: true);

@@ -18,7 +18,7 @@ public sealed class SystemIsolationTests
     {
         Assert.All(Project.ReferenceSystems, system =>
             Assert.Equal(
-                [$"{system.Name}.SystemVerb"],
+                [$"{system.Name}.SystemCommand"],
                 ProjectAssembly.Load(system.Name).GetExportedTypes().Select(type => type.FullName)
             )
         );
@@ -79,7 +79,7 @@ public sealed class SystemIsolationTests
         (string)
             ProjectAssembly
                 .Load(system.Name)
-                .GetType($"{system.Name}.SystemVerb", throwOnError: true)!
+                .GetType($"{system.Name}.SystemCommand", throwOnError: true)!
                 .GetField("Name")!
                 .GetRawConstantValue()!;
 
@@ -88,7 +88,7 @@ public sealed class SystemIsolationTests
     {
         var field = ProjectAssembly
             .Load("ordo")
-            .GetType("Ordo.Cli.SystemVerbs", throwOnError: true)!
+            .GetType("Ordo.Cli.SystemCommands", throwOnError: true)!
             .GetField("All", BindingFlags.Static | BindingFlags.NonPublic)!;
         return ((IEnumerable)field.GetValue(null)!)
             .Cast<ITuple>()

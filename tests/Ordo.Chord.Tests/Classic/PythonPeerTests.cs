@@ -16,7 +16,7 @@ public sealed class PythonPeerTests : IDisposable
     [Fact]
     public async Task Node_IDs_match_the_Python_generator_for_every_ring_size()
     {
-        await using var python = PythonPeer.Start("draws", 700);
+        await using var python = PythonPeer.Start("ids", 700);
         for (var bits = 1; bits <= 31; bits++)
         {
             var result = await python.ReadJsonLineAsync();
@@ -63,7 +63,7 @@ public sealed class PythonPeerTests : IDisposable
         Assert.Equal(["NOT_FOUND", "The node -5 is not in the chord."], GetStrings(result, "unknown"));
         Assert.Equal(
             ["INVALID_ARGUMENT", "The host must be a name or an IP address of 1 to 255 characters."],
-            GetStrings(result, "absurd")
+            GetStrings(result, "invalid_host")
         );
         Assert.Equal(["UNIMPLEMENTED", "This is the registry: save is for a node."], GetStrings(result, "save"));
         Assert.Equal(
@@ -103,7 +103,7 @@ public sealed class PythonPeerTests : IDisposable
         await first.WaitForPropertyAsync("predecessor", 26);
 
         await using var third = PythonPeer.Start("node", registry.Address, FreeAddress.Allocate());
-        await third.WaitForPropertyAsync("asked", 2);
+        await third.WaitForPropertyAsync("probed", 2);
         await first.WaitForPropertyAsync("predecessor", 2);
 
         second.RequestStop();

@@ -1,7 +1,7 @@
 using Grpc.Core;
 using Ordo.Chord.Classic;
-using Ordo.Chord.Links;
 using Ordo.Chord.Tests.Hosting;
+using Ordo.Chord.Transport;
 using Ordo.Chord.V1;
 using Ordo.CommandLine;
 using Ordo.Systems.Hosting;
@@ -30,7 +30,7 @@ internal sealed class FakePeer : ChordServices.ChordServicesBase, IAsyncDisposab
     public Func<remove_output>? OnRemove { get; init; }
 
     /// <summary>What it tells of itself in our own protocol; gets its address.</summary>
-    public Func<string, Description>? OnDescribe { get; init; }
+    public Func<string, NodeDescription>? OnDescribe { get; init; }
 
     public async Task<FakePeer> StartAsync()
     {
@@ -69,7 +69,7 @@ internal sealed class FakePeer : ChordServices.ChordServicesBase, IAsyncDisposab
 
     private sealed class DescribeService(FakePeer peer) : V1.Chord.ChordBase
     {
-        public override Task<Description> Describe(DescribeRequest request, ServerCallContext context) =>
+        public override Task<NodeDescription> Describe(DescribeRequest request, ServerCallContext context) =>
             Task.FromResult(peer.OnDescribe!($"{peer.Address}"));
     }
 }

@@ -1,7 +1,7 @@
 using Ordo.Chord.Client;
 using Ordo.Chord.Core;
-using Ordo.Chord.Links;
 using Ordo.Chord.Tests.Hosting;
+using Ordo.Chord.Transport;
 using Ordo.Chord.V1;
 using Ordo.Chord.Web;
 using NodeRef = Ordo.Chord.V1.NodeRef;
@@ -46,7 +46,7 @@ public sealed class RingCrawlerTests
             ],
             ring.Nodes.Select(node => node.State)
         );
-        Assert.All(ring.Nodes.Skip(1), node => Assert.Null(node.Keys));
+        Assert.All(ring.Nodes.Skip(1), node => Assert.Null(node.KeyCount));
         Assert.Null((await crawler.GetNodeAsync(ring.Nodes[1].Id, CancellationToken))!.Kind);
     }
 
@@ -56,19 +56,19 @@ public sealed class RingCrawlerTests
         await using var hugeCountPeer = await StartPeerAsync(address =>
             CreateDescription(1, address) with
             {
-                Keys = long.MaxValue,
+                KeyCount = long.MaxValue,
             }
         );
         await using var negativeCountPeer = await StartPeerAsync(address =>
             CreateDescription(1, address) with
             {
-                Keys = -1,
+                KeyCount = -1,
             }
         );
         using var hugeCountCrawler = new RingCrawler(hugeCountPeer.Address);
         using var negativeCountCrawler = new RingCrawler(negativeCountPeer.Address);
-        Assert.Equal(1L << 40, Assert.Single((await hugeCountCrawler.CrawlAsync(CancellationToken)).Nodes).Keys);
-        Assert.Equal(0, Assert.Single((await negativeCountCrawler.CrawlAsync(CancellationToken)).Nodes).Keys);
+        Assert.Equal(1L << 40, Assert.Single((await hugeCountCrawler.CrawlAsync(CancellationToken)).Nodes).KeyCount);
+        Assert.Equal(0, Assert.Single((await negativeCountCrawler.CrawlAsync(CancellationToken)).Nodes).KeyCount);
     }
 
     [Fact]
@@ -87,7 +87,7 @@ public sealed class RingCrawlerTests
         Assert.Equal([$"{first.Address}", $"{second.Address}"], ring.Nodes.Select(node => node.Address));
         Assert.Contains(
             $"is claimed by {second.Address} and by {unusedAddress}.",
-            ring.Problem,
+            ring.Error,
             StringComparison.Ordinal
         );
     }
@@ -104,7 +104,7 @@ public sealed class RingCrawlerTests
         );
         using var crawler = new RingCrawler(first.Address);
         var node = (await crawler.GetRingAsync(CancellationToken)).Nodes[1];
-        Assert.Equal((NodeSummary.LiveState, null, null), (node.State, node.Keys, node.Copies));
+        Assert.Equal((NodeSummary.LiveState, null, null), (node.State, node.KeyCount, node.ReplicaCount));
         Assert.Equal(NodeDetails.ClassicKind, (await crawler.GetNodeAsync(node.Id, CancellationToken))!.Kind);
     }
 
@@ -118,9 +118,15 @@ public sealed class RingCrawlerTests
         new FakePeer { OnDescribe = address => describe(address).ToWire() }.StartAsync();
 
     /// <summary>What a node tells of itself.</summary>
-    private sealed record FakeDescription(NodeRef? Self, long Keys, int Bits, long Copies, NodeRef[] Successors)
+    private sealed record FakeDescription(
+        NodeRef? Self,
+        long KeyCount,
+        int Bits,
+        long ReplicaCount,
+        NodeRef[] Successors
+    )
     {
-        public Description ToWire() =>
+        public NodeDescription ToWire() =>
             new()
             {
                 Self = Self,
@@ -128,8 +134,8 @@ public sealed class RingCrawlerTests
                 Hash = "sha1",
                 Mode = "ring",
                 Replicas = 1,
-                Keys = Keys,
-                Copies = Copies,
+                KeyCount = KeyCount,
+                ReplicaCount = ReplicaCount,
                 Successors = { Successors },
             };
     }

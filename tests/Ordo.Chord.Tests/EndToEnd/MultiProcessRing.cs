@@ -22,7 +22,10 @@ internal sealed class MultiProcessRing : IAsyncDisposable
         ];
         WebUrls =
         [
-            .. startupJson.GetProperty("nodes").EnumerateArray().Select(node => node.GetProperty("page").GetString()!),
+            .. startupJson
+                .GetProperty("nodes")
+                .EnumerateArray()
+                .Select(node => node.GetProperty("webUrl").GetString()!),
         ];
         ProcessIds =
         [

@@ -1,7 +1,7 @@
 using Ordo.Chord.Classic;
 using Ordo.Chord.Core;
 using Ordo.Chord.Core.Messages;
-using Ordo.Chord.RegistryRing;
+using Ordo.Chord.RegistryMode;
 using Ordo.Chord.Tests.Client;
 
 namespace Ordo.Chord.Tests.Node;

@@ -1,7 +1,7 @@
 using Grpc.Core;
 using Ordo.Chord.Classic;
-using Ordo.Chord.Links;
 using Ordo.Chord.Tests.Hosting;
+using Ordo.Chord.Transport;
 using Ordo.CommandLine;
 using Ordo.Systems.Hosting;
 

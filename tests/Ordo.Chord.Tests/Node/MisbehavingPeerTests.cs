@@ -5,8 +5,8 @@ using Grpc.Core;
 using Ordo.Chord.Classic;
 using Ordo.Chord.Core;
 using Ordo.Chord.Core.Messages;
-using Ordo.Chord.Links;
 using Ordo.Chord.Services;
+using Ordo.Chord.Transport;
 using Ordo.CommandLine;
 using Wire = Ordo.Chord.V1;
 
@@ -256,7 +256,10 @@ public sealed class MisbehavingPeerTests : IAsyncLifetime
     {
         using var channel = new PeerChannel(_ring[0].Address, RingWait.Timeout);
         var headers = new Metadata { { RingService.RingHeader, ringHeader } };
-        using var call = new Wire.Ring.RingClient(channel.Invoker).Talk(headers, cancellationToken: CancellationToken);
+        using var call = new Wire.Ring.RingClient(channel.Invoker).SendMessages(
+            headers,
+            cancellationToken: CancellationToken
+        );
         try
         {
             foreach (var envelope in envelopes)

@@ -106,7 +106,7 @@ internal sealed class RandomMessageGenerator(Random random)
         }
 
         // An empty problem is none.
-        return parameter.Name == "Problem"
+        return parameter.Name == "Error"
             ? "too late"
             : CreateValue(
                 type,

@@ -1,7 +1,7 @@
 using Google.Protobuf;
 using Ordo.Chord.Core;
 using Ordo.Chord.Core.Messages;
-using Ordo.Chord.Links;
+using Ordo.Chord.Transport;
 using Wire = Ordo.Chord.V1;
 
 namespace Ordo.Chord.Tests.Node;
@@ -74,51 +74,54 @@ public sealed class RingCodecTests(ITestOutputHelper output)
         Wire.Envelope[] invalidEnvelopes =
         [
             new(),
-            new() { AskStep = new Wire.AskStep() },
-            new() { AskStep = new Wire.AskStep { Target = ByteString.CopyFrom(new byte[19]) } },
-            new() { AskStep = new Wire.AskStep { Target = ByteString.CopyFrom(new byte[21]) } },
-            new() { Notified = new Wire.Notified { Predecessor = new Wire.NodeRef { Id = id } } },
+            new() { LookupStepRequest = new Wire.LookupStepRequest() },
+            new() { LookupStepRequest = new Wire.LookupStepRequest { Target = ByteString.CopyFrom(new byte[19]) } },
+            new() { LookupStepRequest = new Wire.LookupStepRequest { Target = ByteString.CopyFrom(new byte[21]) } },
+            new() { NotifyResponse = new Wire.NotifyResponse { Predecessor = new Wire.NodeRef { Id = id } } },
             new()
             {
-                Notified = new Wire.Notified
+                NotifyResponse = new Wire.NotifyResponse
                 {
                     Predecessor = new Wire.NodeRef { Id = id, Address = new string('x', 300) },
                 },
             },
             new()
             {
-                Neighbours = new Wire.Neighbours
+                NeighborsResponse = new Wire.NeighborsResponse
                 {
                     RangeStart = id,
                     ConfirmedStart = id,
                     Successors = { node, new Wire.NodeRef() },
                 },
             },
-            new() { Fetch = new Wire.Fetch { Names = { new Wire.EntryName() } } },
+            new() { FetchRequest = new Wire.FetchRequest { Names = { new Wire.EntryName() } } },
             new()
             {
-                Fetch = new Wire.Fetch { Names = { Enumerable.Repeat(new Wire.EntryName { Place = id }, 100_000) } },
+                FetchRequest = new Wire.FetchRequest
+                {
+                    Names = { Enumerable.Repeat(new Wire.EntryName { KeyId = id }, 100_000) },
+                },
             },
-            new() { Hold = new Wire.Hold { Entries = { new Wire.Entry() } } },
+            new() { StoreRequest = new Wire.StoreRequest { Entries = { new Wire.Entry() } } },
             new()
             {
-                Compare = new Wire.Compare
+                CompareRequest = new Wire.CompareRequest
                 {
                     From = id,
                     To = id,
-                    Parts = { Enumerable.Repeat(new Wire.Digest(), 100_000) },
+                    Digests = { Enumerable.Repeat(new Wire.Digest(), 100_000) },
                 },
             },
             new()
             {
-                Operation = new Wire.Operation { Origin = node, Place = id },
+                Operation = new Wire.Operation { Origin = node, KeyId = id },
             },
             new()
             {
                 Operation = new Wire.Operation
                 {
                     Origin = node,
-                    Place = id,
+                    KeyId = id,
                     Kind = (Wire.OperationKind)(-7),
                 },
             },
@@ -127,16 +130,16 @@ public sealed class RingCodecTests(ITestOutputHelper output)
                 Operation = new Wire.Operation
                 {
                     Origin = node,
-                    Place = id,
+                    KeyId = id,
                     Kind = (Wire.OperationKind)99,
                 },
             },
             new()
             {
-                Operation = new Wire.Operation { Place = id, Kind = Wire.OperationKind.Find },
+                Operation = new Wire.Operation { KeyId = id, Kind = Wire.OperationKind.Find },
             },
             new() { Outcome = new Wire.Outcome { Kind = (Wire.OutcomeKind)(-1) } },
-            new() { Outcome = new Wire.Outcome { Kind = Wire.OutcomeKind.Done } },
+            new() { Outcome = new Wire.Outcome { Kind = Wire.OutcomeKind.Success } },
         ];
         Assert.All(invalidEnvelopes, envelope => Assert.Null(RingCodec.Decode(envelope)));
     }

@@ -1,6 +1,6 @@
 using Ordo.Chord.Core;
-using Ordo.Chord.Links;
 using Ordo.Chord.Node;
+using Ordo.Chord.Transport;
 using Ordo.CommandLine;
 
 namespace Ordo.Chord.Tests.Node;

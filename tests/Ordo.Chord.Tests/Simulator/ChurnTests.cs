@@ -6,13 +6,13 @@ namespace Ordo.Chord.Tests.Simulator;
 public sealed class ChurnTests
 {
     [Theory]
-    [InlineData(4, "Calm")]
-    [InlineData(19, "Calm")]
-    [InlineData(84, "Calm")]
-    [InlineData(108, "Unsteady")]
-    [InlineData(141, "Unsteady")]
-    [InlineData(304, "Split")]
-    [InlineData(188392790, "Split")]
+    [InlineData(4, "Reliable")]
+    [InlineData(19, "Reliable")]
+    [InlineData(84, "Reliable")]
+    [InlineData(108, "Lossy")]
+    [InlineData(141, "Lossy")]
+    [InlineData(304, "Partitioned")]
+    [InlineData(188392790, "Partitioned")]
     [InlineData(314, null)]
     [InlineData(659, null)]
     [InlineData(746, null)]
@@ -20,9 +20,9 @@ public sealed class ChurnTests
     [InlineData(4140, null)]
     [InlineData(188392638, null)]
     [InlineData(888144965, null)]
-    [InlineData(726511465, "Unsteady")]
-    [InlineData(726511524, "Unsteady")]
-    [InlineData(726511764, "Unsteady")]
+    [InlineData(726511465, "Lossy")]
+    [InlineData(726511524, "Lossy")]
+    [InlineData(726511764, "Lossy")]
     public void Seeds_that_once_failed_violate_no_invariant(int seed, string? mode)
     {
         var run = ChurnRun.Run((ulong)seed, mode is null ? null : Enum.Parse<ChurnMode>(mode));
@@ -35,9 +35,9 @@ public sealed class ChurnTests
     /// that started with one host.
     /// </summary>
     [Theory]
-    [InlineData(1861955412, "Unsteady", false)]
-    [InlineData(764446698, "Split", true)]
-    [InlineData(764446612, "Split", true)]
+    [InlineData(1861955412, "Lossy", false)]
+    [InlineData(764446698, "Partitioned", true)]
+    [InlineData(764446612, "Partitioned", true)]
     [InlineData(99640849, null, true)]
     [InlineData(99640936, null, true)]
     public void Seeds_that_once_lost_keys_violate_no_invariant(int seed, string? mode, bool startsWithOneHost)
@@ -48,9 +48,9 @@ public sealed class ChurnTests
     }
 
     [Theory]
-    [InlineData("Calm")]
-    [InlineData("Unsteady")]
-    [InlineData("Split")]
+    [InlineData("Reliable")]
+    [InlineData("Lossy")]
+    [InlineData("Partitioned")]
     public void Random_churn_violates_no_invariant(string mode)
     {
         foreach (var seed in TestSeed.GetSeeds(TestRun.ChooseRounds(defaultTier: 1, higherTiers: 4)))

@@ -203,7 +203,7 @@ internal sealed class FakeRingInspector : IRingInspector
             var target = FindSuccessor(start).ToString();
             if (fingers.Count > 0 && fingers[^1].Node == target)
             {
-                fingers[^1] = fingers[^1] with { Last = index + 1 };
+                fingers[^1] = fingers[^1] with { LastIndex = index + 1 };
             }
             else
             {

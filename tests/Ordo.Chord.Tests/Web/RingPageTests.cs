@@ -26,8 +26,8 @@ public sealed class RingPageTests(ChromiumFixture chromium) : IClassFixture<Chro
             await Expect(page.LocateLabel(node)).ToHaveTextAsync(node == 24 ? "241 key" : $"{node}0 keys");
         }
 
-        await Expect(page.Locate("#facts"))
-            .ToHaveTextAsync("6 nodes · 32 places · 1 key, each on 3 nodes · with a registry");
+        await Expect(page.Locate("#summary"))
+            .ToHaveTextAsync("6 nodes · 32 IDs · 1 key, each on 3 nodes · with a registry");
         await Expect(page.Locate("#state")).ToHaveTextAsync("live");
     }
 
@@ -40,7 +40,7 @@ public sealed class RingPageTests(ChromiumFixture chromium) : IClassFixture<Chro
         await Expect(page.Locate("#details-title")).ToHaveTextAsync("Node 2");
         await Expect(page.Locate("#fingers tbody tr")).ToHaveTextAsync(["1–4316", "51824"]);
         await Expect(page.Locate(".fingers .finger")).ToHaveCountAsync(2);
-        await Expect(page.LocateNode(2)).ToContainClassAsync("chosen");
+        await Expect(page.LocateNode(2)).ToContainClassAsync("selected");
         await Expect(page.LocateNode(16)).ToContainClassAsync("successor");
         await Expect(page.LocateNode(31)).ToContainClassAsync("predecessor");
         await Expect(page.Locate(".owned path")).ToHaveCountAsync(1);
@@ -53,13 +53,13 @@ public sealed class RingPageTests(ChromiumFixture chromium) : IClassFixture<Chro
         ring.Save("alpha", "This is text for alpha");
         await using var page = await RingPageHarness.OpenAsync(chromium, ring);
         await page.LookupAsync("alpha");
-        await Expect(page.Locate("#answer .summary")).ToHaveTextAsync("alpha → place 7 → node 16, 2 hops");
-        await Expect(page.Locate("#answer .steps")).ToHaveTextAsync("24 → 2 → 16");
-        await Expect(page.Locate("#answer .value")).ToHaveTextAsync("This is text for alpha");
-        await Expect(page.Locate(".way .hop")).ToHaveCountAsync(2);
-        await Expect(page.LocateNode(16)).ToContainClassAsync("onway");
+        await Expect(page.Locate("#result .summary")).ToHaveTextAsync("alpha → ID 7 → node 16, 2 hops");
+        await Expect(page.Locate("#result .steps")).ToHaveTextAsync("24 → 2 → 16");
+        await Expect(page.Locate("#result .value")).ToHaveTextAsync("This is text for alpha");
+        await Expect(page.Locate(".path .hop")).ToHaveCountAsync(2);
+        await Expect(page.LocateNode(16)).ToContainClassAsync("on-path");
         await page.Locate("#clear").ClickAsync();
-        await Expect(page.Locate(".way .hop")).ToHaveCountAsync(0);
+        await Expect(page.Locate(".path .hop")).ToHaveCountAsync(0);
     }
 
     [Theory]
@@ -72,9 +72,9 @@ public sealed class RingPageTests(ChromiumFixture chromium) : IClassFixture<Chro
         ring.Save(key, $"the text of {key}");
         await using var page = await RingPageHarness.OpenAsync(chromium, ring);
         await page.LookupAsync(key);
-        await Expect(page.Locate("#answer .summary bdi")).ToHaveTextAsync(key);
-        await Expect(page.Locate("#answer .value")).ToHaveTextAsync($"the text of {key}");
-        await Expect(page.Locate("#answer :is(b, script, img)")).ToHaveCountAsync(0);
+        await Expect(page.Locate("#result .summary bdi")).ToHaveTextAsync(key);
+        await Expect(page.Locate("#result .value")).ToHaveTextAsync($"the text of {key}");
+        await Expect(page.Locate("#result :is(b, script, img)")).ToHaveCountAsync(0);
         await Expect(page.Page).Not.ToHaveTitleAsync("taken");
     }
 
@@ -83,7 +83,7 @@ public sealed class RingPageTests(ChromiumFixture chromium) : IClassFixture<Chro
     {
         await using var page = await RingPageHarness.OpenAsync(chromium, new FakeRingInspector(5, NodeIds));
         await page.LookupAsync("");
-        await Expect(page.Locate("#answer .summary")).ToHaveTextAsync("(the empty key) → place 1 → node 2, 2 hops");
+        await Expect(page.Locate("#result .summary")).ToHaveTextAsync("(the empty key) → ID 1 → node 2, 2 hops");
     }
 
     [Fact]
@@ -96,8 +96,8 @@ public sealed class RingPageTests(ChromiumFixture chromium) : IClassFixture<Chro
         await Expect(page.LocateNode(9)).ToHaveCountAsync(1);
         await Expect(page.Locate("#log")).ToContainTextAsync("node 9 joined");
         ring.MarkUnresponsive(31);
-        await Expect(page.LocateNode(31)).ToContainClassAsync("silent");
-        await Expect(page.Locate("#log")).ToContainTextAsync("node 31 fell silent");
+        await Expect(page.LocateNode(31)).ToContainClassAsync("unresponsive");
+        await Expect(page.Locate("#log")).ToContainTextAsync("node 31 became unresponsive");
         ring.Leave(31);
         await Expect(page.LocateNode(31)).ToHaveCountAsync(0);
         await Expect(page.Locate("#log")).ToContainTextAsync("node 31 went");
@@ -123,7 +123,7 @@ public sealed class RingPageTests(ChromiumFixture chromium) : IClassFixture<Chro
     {
         var ring = FakeRingInspector.CreateSha1Ring(3000);
         await using var page = await RingPageHarness.OpenAsync(chromium, ring);
-        await Expect(page.Locate("#facts")).ToContainTextAsync("3\u202f000 nodes");
+        await Expect(page.Locate("#summary")).ToContainTextAsync("3\u202f000 nodes");
         await Expect(page.Locate("#more")).ToHaveTextAsync("The first 120 of 3000; the filter finds the others.");
         await page.Locate("#filter").FillAsync("127.0.0.1:22999");
         await Expect(page.Locate("#nodes button")).ToHaveCountAsync(1);
@@ -136,9 +136,9 @@ public sealed class RingPageTests(ChromiumFixture chromium) : IClassFixture<Chro
     {
         var ring = new FakeRingInspector(5, NodeIds) { Error = "Node 26 did not tell its successor." };
         await using var page = await RingPageHarness.OpenAsync(chromium, ring);
-        await Expect(page.Locate("#problem")).ToHaveTextAsync("Node 26 did not tell its successor.");
+        await Expect(page.Locate("#error")).ToHaveTextAsync("Node 26 did not tell its successor.");
         ring.Error = null;
-        await Expect(page.Locate("#problem")).ToBeHiddenAsync();
+        await Expect(page.Locate("#error")).ToBeHiddenAsync();
     }
 
     [Fact]
@@ -150,7 +150,7 @@ public sealed class RingPageTests(ChromiumFixture chromium) : IClassFixture<Chro
         await page.StopHostAsync();
         await Expect(page.Locate("#state")).ToHaveTextAsync("connection lost, trying again …");
         await page.LookupAsync("Kazan");
-        await Expect(page.Locate("#answer"))
+        await Expect(page.Locate("#result"))
             .ToHaveTextAsync("The node does not answer. Try again when the page is live.");
         ring.Join(9, "127.0.0.1:20009");
         await page.StartHostAsync();
@@ -168,7 +168,7 @@ public sealed class RingPageTests(ChromiumFixture chromium) : IClassFixture<Chro
             new() { ReducedMotion = ReducedMotion.Reduce }
         );
         await page.LookupAsync("alpha");
-        await Expect(page.Locate(".way .hop")).ToHaveCountAsync(2);
+        await Expect(page.Locate(".path .hop")).ToHaveCountAsync(2);
         Assert.Equal(0, await page.Page.EvaluateAsync<int>("document.getAnimations().length"));
     }
 
@@ -185,7 +185,7 @@ public sealed class RingPageTests(ChromiumFixture chromium) : IClassFixture<Chro
         );
         await Expect(page.Nodes).ToHaveCountAsync(20);
         await page.LookupAsync(new string('x', 500));
-        await Expect(page.Locate("#answer .summary")).ToBeVisibleAsync();
+        await Expect(page.Locate("#result .summary")).ToBeVisibleAsync();
         Assert.Equal(360, await page.Page.EvaluateAsync<int>("document.documentElement.scrollWidth"));
     }
 }

@@ -97,7 +97,7 @@ public sealed partial class WebEndpointsTests : IAsyncLifetime
             (
                 node.GetProperty("label").GetString(),
                 node.GetProperty("predecessor").GetString(),
-                node.GetProperty("ownsFrom").GetDouble()
+                node.GetProperty("rangeStartFraction").GetDouble()
             )
         );
         var lookup = await GetJsonAsync($"/api/lookup?key={Uri.EscapeDataString("\"<b>🦊")}");
@@ -109,7 +109,7 @@ public sealed partial class WebEndpointsTests : IAsyncLifetime
                 lookup.GetProperty("text").GetString()
             )
         );
-        Assert.Equal("1", (await GetJsonAsync("/api/lookup?key=")).GetProperty("place").GetString());
+        Assert.Equal("1", (await GetJsonAsync("/api/lookup?key=")).GetProperty("keyId").GetString());
     }
 
     [Theory]

@@ -79,11 +79,11 @@ internal sealed class PrimaryClusterHarness : IAsyncDisposable
         return servers;
     }
 
-    /// <summary>Starts foreign servers, all in one Python process.</summary>
+    /// <summary>Starts legacy servers, all in one Python process.</summary>
     public async Task<TestProcess> StartLegacyServersAsync(params int[] numbers)
     {
         string[] arguments = [$"{InternalPort(1)}", $"{_serverCount}", .. numbers.Select(number => $"{number}")];
-        var servers = Track(Python.StartScript("Primary/foreign_servers.py", [], arguments));
+        var servers = Track(Python.StartScript("Primary/legacy_servers.py", [], arguments));
         await WaitForLogMessageAsync(servers, "listening");
         return servers;
     }

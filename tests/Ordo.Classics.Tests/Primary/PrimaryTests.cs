@@ -7,7 +7,7 @@ using static Ordo.Classics.Tests.Primary.PrimaryClusterHarness;
 
 namespace Ordo.Classics.Tests.Primary;
 
-/// <summary>The published behavior, checked on real processes with foreign clients and servers.</summary>
+/// <summary>The published behavior, checked on real processes with legacy clients and servers.</summary>
 [Tier(TestTier.Integration)]
 public sealed class PrimaryTests : IAsyncDisposable
 {

@@ -3,7 +3,7 @@ using System.Text.Json;
 
 namespace Ordo.Classics.Tests.Raft;
 
-/// <summary>Servers of a configuration as processes, and a foreign client that calls them (raft_peer.py).</summary>
+/// <summary>Servers of a configuration as processes, and a legacy client that calls them (raft_peer.py).</summary>
 internal sealed class RaftClusterHarness : IAsyncDisposable
 {
     private static readonly string[] RequiredPythonModules = ["grpc", "grpc_tools.protoc"];
@@ -50,7 +50,7 @@ internal sealed class RaftClusterHarness : IAsyncDisposable
     public async Task<TestProcess> StartLegacyElectionServerAsync(int id)
     {
         var server = Python.StartScript("Raft/raft_peer.py", RequiredPythonModules, "server", GetAddress(id));
-        await server.WaitForOutputLineAsync(line => line == "listens");
+        await server.WaitForOutputLineAsync(line => line == "listening");
         return server;
     }
 

@@ -24,8 +24,8 @@ import grpc
 from grpc_tools import protoc
 
 HEARTBEAT_SECONDS = 0.05
-CALL_SECONDS = 1
-COMMIT_SECONDS = 5
+CALL_TIMEOUT_SECONDS = 1
+COMMIT_TIMEOUT_SECONDS = 5
 
 with tempfile.TemporaryDirectory(prefix="ordo-raft-stubs-") as stubs:
     here = os.path.dirname(os.path.abspath(__file__))
@@ -44,7 +44,7 @@ def call(address, method, request):
     """Returns the response, or None. Each call has its own connection, so a restarted server is reached at once."""
     with grpc.insecure_channel(address, options=[("grpc.use_local_subchannel_pool", 1)]) as channel:
         try:
-            return getattr(services.RaftServiceStub(channel), method)(request, timeout=CALL_SECONDS)
+            return getattr(services.RaftServiceStub(channel), method)(request, timeout=CALL_TIMEOUT_SECONDS)
         except grpc.RpcError:
             return None
 
@@ -196,8 +196,8 @@ class Clients(services.ClientServiceServicer):
             if node.state != "leader":
                 return pb.Success(success=False)
             index, term = len(node.log) + 1, node.term
-            node.store(pb.ForeignEntry(index=index, term=term, command=[request.key, request.value]))
-            committed = node.lock.wait_for(lambda: node.commit >= index, COMMIT_SECONDS)
+            node.store(pb.LegacyEntry(index=index, term=term, command=[request.key, request.value]))
+            committed = node.lock.wait_for(lambda: node.commit >= index, COMMIT_TIMEOUT_SECONDS)
             return pb.Success(success=committed and node.term_at(index) == term)
 
     def GetVal(self, request, context):

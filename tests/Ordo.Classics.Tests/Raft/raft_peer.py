@@ -13,7 +13,7 @@ import grpc
 from google.protobuf import json_format
 from grpc_tools import protoc
 
-LIMIT_S = 30
+TIMEOUT_SECONDS = 30
 
 with tempfile.TemporaryDirectory(prefix="ordo-raft-stubs-") as stubs:
     here = os.path.dirname(os.path.abspath(__file__))
@@ -26,13 +26,13 @@ with tempfile.TemporaryDirectory(prefix="ordo-raft-stubs-") as stubs:
 
 def fields(message):
     """All fields, also those with their default; of a choice the one that is set."""
-    shown = {}
+    values = {}
     for field in message.DESCRIPTOR.fields:
         if field.message_type is None:
-            shown[field.name] = getattr(message, field.name)
+            values[field.name] = getattr(message, field.name)
         elif message.HasField(field.name):
-            shown[field.name] = fields(getattr(message, field.name))
-    return shown
+            values[field.name] = fields(getattr(message, field.name))
+    return values
 
 
 def call(address, path, text):
@@ -41,9 +41,9 @@ def call(address, path, text):
     # Its own connection each time: no earlier failure holds it back.
     with grpc.insecure_channel(address, options=[("grpc.use_local_subchannel_pool", 1)]) as channel:
         try:
-            return fields(getattr(getattr(services, f"{service}Stub")(channel), method)(json_format.Parse(text, request), timeout=LIMIT_S))
-        except grpc.RpcError as failure:
-            return {"error": failure.code().name, "text": failure.details()}
+            return fields(getattr(getattr(services, f"{service}Stub")(channel), method)(json_format.Parse(text, request), timeout=TIMEOUT_SECONDS))
+        except grpc.RpcError as error:
+            return {"error": error.code().name, "text": error.details()}
 
 
 class Server(services.RaftServiceServicer):
@@ -73,5 +73,5 @@ else:
     services.add_RaftServiceServicer_to_server(Server(), server)
     server.add_insecure_port(sys.argv[2])
     server.start()
-    print("listens", flush=True)
+    print("listening", flush=True)
     server.wait_for_termination()

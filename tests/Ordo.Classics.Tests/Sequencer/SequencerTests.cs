@@ -484,7 +484,7 @@ public sealed partial class SequencerTests : IDisposable
 
     private async Task<TestProcess> StartLegacyServerAsync(int server, string mode)
     {
-        var process = Python.StartScript("Sequencer/foreign_server.py", [], $"{GetServerPort(server)}", mode);
+        var process = Python.StartScript("Sequencer/legacy_server.py", [], $"{GetServerPort(server)}", mode);
         await process.WaitForOutputLineAsync(line => line == "ready");
         return process;
     }

@@ -6,18 +6,18 @@ import socket
 import sys
 import threading
 
-port, connections, at_once, request = int(sys.argv[1]), int(sys.argv[2]), int(sys.argv[3]), sys.argv[4]
+port, connections, concurrency, request = int(sys.argv[1]), int(sys.argv[2]), int(sys.argv[3]), sys.argv[4]
 lock = threading.Lock()
-left = connections
+remaining = connections
 
 
 def get_ids():
-    global left
+    global remaining
     while True:
         with lock:
-            if left == 0:
+            if remaining == 0:
                 return
-            left -= 1
+            remaining -= 1
         with socket.create_connection(("localhost", port)) as sequencer:
             if request == "get":
                 sequencer.sendall(b"get")
@@ -26,7 +26,7 @@ def get_ids():
             print(response)
 
 
-threads = [threading.Thread(target=get_ids) for _ in range(at_once)]
+threads = [threading.Thread(target=get_ids) for _ in range(concurrency)]
 for thread in threads:
     thread.start()
 for thread in threads:

@@ -22,8 +22,8 @@ public sealed class IssuedIdsTests
             new IssuedIds("a", new IdRange(7, 9) { KeyExpiresAt = expiresAt }, "k").ToJson()
         );
         Assert.Equal(
-            """{"name":"a","first":7,"last":7,"ms":1}""",
-            new IssuedIds("a", new IdRange(7, 7), null).ToJson(json => json.WriteNumber("ms", 1))
+            """{"name":"a","first":7,"last":7,"latencyMs":1}""",
+            new IssuedIds("a", new IdRange(7, 7), null).ToJson(json => json.WriteNumber("latencyMs", 1))
         );
     }
 }

@@ -1,6 +1,6 @@
 using Grpc.Core;
 using Ordo.Client.Connections;
-using Ordo.Client.Tests.Members;
+using Ordo.Client.Tests.Fakes;
 using Ordo.Protocol.V1;
 
 namespace Ordo.Client.Tests.Connections;
@@ -103,7 +103,7 @@ public sealed class MemberConnectionTests
         var member = harness.Members[0];
         member.CallErrorSelector = method =>
             method == "OpenSession"
-                ? FakeCluster.CreateRpcException(StatusCode.ResourceExhausted, "sessions-full")
+                ? FakeCluster.CreateRpcException(StatusCode.ResourceExhausted, "session-quota-exceeded")
                 : null;
         var orders = harness.Client.GetSequence("orders");
         for (var i = 0; i < 3; i++)

@@ -1,4 +1,4 @@
-using Ordo.Client.Tests.Members;
+using Ordo.Client.Tests.Fakes;
 
 namespace Ordo.Client.Tests.Connections;
 

@@ -5,7 +5,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
-using Ordo.Client.Tests.Members;
+using Ordo.Client.Tests.Fakes;
 
 namespace Ordo.Client.Tests.Hosting;
 

@@ -41,7 +41,7 @@ public sealed class GrpcContractTests
         var frame = new NextFrame
         {
             SessionId = 7,
-            LowestAwaited = 3,
+            LowestPending = 3,
             Items =
             {
                 new NextItem

@@ -89,7 +89,7 @@ internal static class ReadmeSamples
         }
         catch (OrdoCanceledException canceled) // The request had left.
         {
-            IdRange unusedIds = await canceled.Outcome; // or OrdoUnavailableException, or OrdoOutcomeUnknownException
+            IdRange unusedIds = await canceled.Outcome; // or an OrdoException
             saveUnusedIds(unusedIds);
         }
         catch (OperationCanceledException) // It had not: no id was taken.
@@ -185,7 +185,7 @@ internal static class ReadmeSamples
     public static async Task JoinReplicaAsync(IOrdoClient client)
     {
         #region Your own state, joined
-        await using var counters = await client.GetTopic("counts").JoinAsync<Counters>(); // in a host: services.AddReplica<Counts>("counts")
+        await using var counters = await client.GetTopic("counts").JoinAsync<Counters>(); // in a host: services.AddReplica<Counters>("counts")
         int newValue = await counters.SubmitAsync(new Increment("visits", 1)); // applied in every process; gives back what applying it here returned
         int localValue = counters.Read(state => state.Values["visits"]); // from this process's own memory
         await counters.SyncAsync(); // and now it covers everything acknowledged anywhere before

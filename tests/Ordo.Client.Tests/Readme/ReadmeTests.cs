@@ -1,5 +1,5 @@
 using System.Text.RegularExpressions;
-using Ordo.Client.Tests.Members;
+using Ordo.Client.Tests.Fakes;
 
 namespace Ordo.Client.Tests.Readme;
 

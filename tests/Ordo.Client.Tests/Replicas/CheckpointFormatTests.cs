@@ -188,7 +188,7 @@ public sealed class CheckpointFormatTests
         AssertRejected<Box<InlineBuffer>>(".Value", "inline");
         AssertRejected<Box<DerivedList>>(".Value", "derives from a collection");
         AssertRejected<Box<IJob>>("Job.Run");
-        AssertRejected<StateWithLambdaComparer>("WithLambdaComparer.Sorted");
+        AssertRejected<StateWithLambdaComparer>("StateWithLambdaComparer.Sorted");
     }
 
     [Fact]
@@ -213,8 +213,8 @@ public sealed class CheckpointFormatTests
         AssertDataLossDetected<List<int>[]>([shared, shared], "does not share");
         AssertDataLossDetected(new Stack<int>([1, 2]), "has a different value");
         AssertDataLossDetected<object>(1, "has a different value");
-        AssertDataLossDetected<BaseState>(new DerivedState(), "has type Base instead of Derived");
-        AssertDataLossDetected(new GetOnlyState { Items = { 1 } }, "GetOnly.All has 0 items instead of 1");
+        AssertDataLossDetected<BaseState>(new DerivedState(), "has type BaseState instead of DerivedState");
+        AssertDataLossDetected(new GetOnlyState { Items = { 1 } }, "GetOnlyState.Items has 0 items instead of 1");
     }
 
     [Fact]
@@ -243,7 +243,7 @@ public sealed class CheckpointFormatTests
         var failure = Assert.Throws<ArgumentException>(() =>
             CommandDispatcher<NoOpState<GetOnlyState>>.Create().Serialize(new GetOnlyState { Items = { 1 } }, json)
         );
-        Assert.Contains("GetOnly.All", failure.Message, StringComparison.Ordinal);
+        Assert.Contains("GetOnlyState.Items", failure.Message, StringComparison.Ordinal);
         Assert.Throws<ArgumentException>(() =>
             CommandDispatcher<NoOpState<BaseState>>.Create().Serialize<BaseState>(new DerivedState(), json)
         );

@@ -1,5 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
-using Ordo.Client.Tests.Members;
+using Ordo.Client.Tests.Fakes;
 
 namespace Ordo.Client.Tests.Requests;
 

@@ -1,5 +1,5 @@
 using Grpc.Core;
-using Ordo.Client.Tests.Members;
+using Ordo.Client.Tests.Fakes;
 
 namespace Ordo.Client.Tests.Requests;
 
@@ -109,7 +109,23 @@ public sealed class IdAllocationTests
             await harness.Client.GetSequence("none", mustExist: true).NextAsync()
         );
         Assert.Equal(OrdoErrorCode.SequenceNotFound, rejected.ErrorCode);
-        Assert.IsAssignableFrom<OrdoUnavailableException>(rejected);
+    }
+
+    [Fact]
+    public async Task Rejection_is_not_caught_as_unavailable()
+    {
+        await using var harness = await ClientHarness.StartAsync();
+        await Assert.ThrowsAsync<OrdoRejectedException>(async () =>
+        {
+            try
+            {
+                await harness.Client.GetSequence("none", mustExist: true).NextAsync();
+            }
+            catch (OrdoUnavailableException)
+            {
+                Assert.Fail("A retry loop would retry this permanent error.");
+            }
+        });
     }
 
     [Fact]
@@ -117,7 +133,7 @@ public sealed class IdAllocationTests
     {
         await using var harness = await ClientHarness.StartAsync();
         harness.Members[0].ReplyOverride = item =>
-            FakeCluster.CreateErrorReply(item, StatusCode.FailedPrecondition, "removed");
+            FakeCluster.CreateErrorReply(item, StatusCode.FailedPrecondition, "sequence-removed");
         var rejected = await Assert.ThrowsAsync<OrdoRejectedException>(async () =>
             await harness.Client.GetSequence("gone").NextAsync()
         );

@@ -1,5 +1,5 @@
 using Grpc.Core;
-using Ordo.Client.Tests.Members;
+using Ordo.Client.Tests.Fakes;
 using Ordo.Protocol.V1;
 
 namespace Ordo.Client.Tests.Requests;
@@ -188,7 +188,7 @@ public sealed class MemberFailureTests
         Assert.Equal(1, await orders.NextAsync());
         var member = harness.Members.Single(candidate => candidate.OpenStreamCount == 1);
         member.CallErrorSelector = method =>
-            method == "Describe" ? null : FakeCluster.CreateRpcException(StatusCode.Unavailable, "not-done");
+            method == "Describe" ? null : FakeCluster.CreateRpcException(StatusCode.Unavailable, "unavailable");
         member.BehaviorSelector = _ => ItemBehavior.ReplyUnavailable;
         Assert.Equal(1, (await orders.GetAsync())!.LastId);
         Assert.Equal(2, await orders.NextAsync());

@@ -1,5 +1,5 @@
 using Grpc.Core;
-using Ordo.Client.Tests.Members;
+using Ordo.Client.Tests.Fakes;
 using Ordo.Protocol.V1;
 
 namespace Ordo.Client.Tests.Requests;
@@ -8,9 +8,9 @@ namespace Ordo.Client.Tests.Requests;
 public sealed class OutcomeUnknownTests
 {
     [Theory]
-    [InlineData("keys-full")]
-    [InlineData("sequences-full")]
-    [InlineData("answers-full")]
+    [InlineData("key-quota-exceeded")]
+    [InlineData("sequence-quota-exceeded")]
+    [InlineData("response-quota-exceeded")]
     public async Task Quota_error_on_a_retry_does_not_reject_an_applied_request(string reason)
     {
         await using var harness = await ClientHarness.StartAsync();
@@ -37,7 +37,7 @@ public sealed class OutcomeUnknownTests
         await using var harness = await ClientHarness.StartAsync();
         harness.Members[0].BehaviorSelector = _ => ItemBehavior.Drop;
         harness.Members[0].ReplyOverride = item =>
-            FakeCluster.CreateErrorReply(item, StatusCode.ResourceExhausted, "keys-full");
+            FakeCluster.CreateErrorReply(item, StatusCode.ResourceExhausted, "key-quota-exceeded");
         var rejected = await Assert.ThrowsAsync<OrdoRejectedException>(async () =>
             await harness.Client.GetSequence("orders").NextAsync()
         );
@@ -49,7 +49,7 @@ public sealed class OutcomeUnknownTests
     {
         await using var harness = await ClientHarness.StartAsync();
         harness.Members[0].ReplyOverride = item =>
-            FakeCluster.CreateErrorReply(item, StatusCode.FailedPrecondition, "answer-dropped");
+            FakeCluster.CreateErrorReply(item, StatusCode.FailedPrecondition, "response-discarded");
         await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(async () =>
             await harness.Client.GetSequence("orders").NextAsync()
         );
@@ -63,7 +63,9 @@ public sealed class OutcomeUnknownTests
         var calls = 0;
         member.OnCallReceived = method => calls += method == "Create" ? 1 : 0;
         member.CallErrorSelector = method =>
-            method == "Create" ? FakeCluster.CreateRpcException(StatusCode.FailedPrecondition, "answer-dropped") : null;
+            method == "Create"
+                ? FakeCluster.CreateRpcException(StatusCode.FailedPrecondition, "response-discarded")
+                : null;
         var orders = harness.Client.GetSequence("orders");
         for (var attempts = 1; attempts <= 5; attempts++)
         {
@@ -107,7 +109,7 @@ public sealed class OutcomeUnknownTests
     }
 
     [Theory]
-    [InlineData(StatusCode.ResourceExhausted, "sequences-full")]
+    [InlineData(StatusCode.ResourceExhausted, "sequence-quota-exceeded")]
     [InlineData(StatusCode.InvalidArgument, "invalid")]
     [InlineData(StatusCode.Unimplemented, "")]
     internal async Task In_doubt_write_has_unknown_outcome_if_only_its_retry_is_rejected(StatusCode code, string reason)
@@ -132,7 +134,7 @@ public sealed class OutcomeUnknownTests
             method != "Create" ? null
             : Interlocked.Increment(ref calls) == 1
                 ? new RpcException(new Status(StatusCode.Unavailable, "Broken by the test."))
-            : FakeCluster.CreateRpcException(StatusCode.AlreadyExists, "differs");
+            : FakeCluster.CreateRpcException(StatusCode.AlreadyExists, "configuration-mismatch");
         var call = harness.Client.GetSequence("orders").CreateAsync();
         Assert.Equal(
             OrdoErrorCode.ConfigurationMismatch,

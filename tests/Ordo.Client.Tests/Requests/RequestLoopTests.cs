@@ -1,6 +1,6 @@
 using System.Diagnostics.Metrics;
 using Ordo.Client.Requests;
-using Ordo.Client.Tests.Members;
+using Ordo.Client.Tests.Fakes;
 
 namespace Ordo.Client.Tests.Requests;
 
@@ -93,7 +93,7 @@ public sealed class RequestLoopTests
         await using var harness = await ClientHarness.StartAsync();
         var member = harness.Members[0];
         var thrown = 0;
-        using var listener = StartThrowingListener("ordo.client.repeats", RetriedCount, () =>
+        using var listener = StartThrowingListener("ordo.client.retries", RetriedCount, () =>
             Interlocked.Increment(ref thrown)
         );
         var receivedCount = 0;

@@ -13,24 +13,24 @@ public sealed class MemoryCorruptionTests
         var records = StateRecordFinder.FindAll(CreatePopulatedDriver().State);
         Assert.Equal(
             [
-                "Answer",
+                "ApplyProgressRow",
                 "Checkpoint",
-                "ClockRow",
+                "FeatureLevelRow",
                 "FormatRow",
-                "KeyRecord",
-                "LevelRow",
+                "IdempotencyRecord",
                 "OriginRow",
                 "PeriodRow",
                 "Quotas",
                 "RecordLog",
                 "RegisterRow",
-                "RemovedRow",
-                "SequenceView",
+                "SequenceState",
                 "SessionRow",
                 "SortedDictionary`2",
                 "SortedSet`1",
+                "StoredResponse",
+                "TombstoneRow",
                 "TopicRow",
-                "VoidRow",
+                "VoidedNumberRow",
             ],
             records.Select(record => record.Type.Name).Distinct().Order()
         );

@@ -313,7 +313,7 @@ public sealed class QuotaTests
         {
             if (_driver.ApplyAs(principal, command(number)) is { Status: not CommandStatus.Ok } rejection)
             {
-                Assert.EndsWith("Full", rejection.Status.ToString(), StringComparison.Ordinal);
+                Assert.EndsWith("QuotaExceeded", rejection.Status.ToString(), StringComparison.Ordinal);
                 return (number, rejection);
             }
         }

@@ -46,7 +46,7 @@ internal static class BaselineBuild
                 "dotnet",
                 [
                     "build",
-                    "src/Ordo.Cli",
+                    "src/Ordo", // The path of the CLI project in the baseline commit.
                     "-c",
                     "Release",
                     "-o",
@@ -66,7 +66,8 @@ internal static class BaselineBuild
     {
         await using var process = TestProcess.Start(folder, program, arguments);
         process.CloseInput();
-        var exitCode = await process.Exited.WaitAsync(TestContext.Current.CancellationToken); // A build may take longer than Until.Limit.
+        // A build may take longer than Eventually.DefaultTimeout.
+        var exitCode = await process.Exited.WaitAsync(TestContext.Current.CancellationToken);
         foreach (var line in exitCode == 0 ? [] : process.OutputLines.Concat(process.ErrorLines))
         {
             TestContext.Current.TestOutputHelper?.WriteLine(line);

@@ -63,7 +63,7 @@ internal sealed class EtcdTestCluster : IAsyncDisposable
     {
         var path = Path.Combine(cluster.Folder, "ordo.json");
         var file = JsonNode.Parse(File.ReadAllText(path))!;
-        file["order"] = "etcd";
+        file["backend"] = "etcd";
         file["etcd"] = new JsonObject(
             settings
                 .Select(setting => KeyValuePair.Create(setting.Key, (JsonNode?)setting.Value))
@@ -144,7 +144,7 @@ internal sealed class EtcdTestCluster : IAsyncDisposable
                     "--keys-only",
                     "--sort-by",
                     "CREATE",
-                    "--order",
+                    "--backend",
                     "ASCEND",
                     "--limit",
                     "1",

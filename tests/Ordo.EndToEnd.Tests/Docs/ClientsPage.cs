@@ -25,7 +25,9 @@ internal static partial class ClientsPage
             actual,
             EmbeddedFileRegex()
                 .Replace(actual, match =>
-                    match.Groups["head"].Value + ReadSourceFile(match.Groups["file"].Value) + match.Groups["foot"].Value
+                    match.Groups["prefix"].Value
+                    + ReadSourceFile(match.Groups["file"].Value)
+                    + match.Groups["suffix"].Value
                 )
         );
     }
@@ -46,7 +48,7 @@ internal static partial class ClientsPage
             [.. EmbeddedFileRegex().Matches(text).Select(match => match.Groups["file"].Value)],
             packages.Groups["packages"].Value.Split(' ', StringSplitOptions.RemoveEmptyEntries),
             runMatch.Groups["commands"].Value.Split('\n', StringSplitOptions.RemoveEmptyEntries),
-            runMatch.Groups["shown"].Value.Split('\n', StringSplitOptions.RemoveEmptyEntries)
+            runMatch.Groups["output"].Value.Split('\n', StringSplitOptions.RemoveEmptyEntries)
         );
 
     [GeneratedRegex(
@@ -57,14 +59,14 @@ internal static partial class ClientsPage
     private static partial Regex SectionRegex();
 
     [GeneratedRegex(
-        @"^(?<head>\[docs/(?<file>clients/[^\]]+)\]\(\k<file>\)\n\n```\w+\n).*?(?<foot>^```$)",
+        @"^(?<prefix>\[docs/(?<file>clients/[^\]]+)\]\(\k<file>\)\n\n```\w+\n).*?(?<suffix>^```$)",
         RegexOptions.Multiline | RegexOptions.Singleline | RegexOptions.ExplicitCapture,
         RegexDefaults.TimeoutMs
     )]
     private static partial Regex EmbeddedFileRegex();
 
     [GeneratedRegex(
-        @"^```sh\n(?<commands>.*?)^```\n\n```\n(?<shown>.*?)^```$",
+        @"^```sh\n(?<commands>.*?)^```\n\n```\n(?<output>.*?)^```$",
         RegexOptions.Multiline | RegexOptions.Singleline | RegexOptions.ExplicitCapture,
         RegexDefaults.TimeoutMs
     )]

@@ -153,7 +153,7 @@ public sealed class ClientsPageTests(ClientProgramsFixture programs) : IClassFix
                 StringComparison.Ordinal
             )
         );
-        await AssertAllProgramsFailAsync(cluster.GetMember(survivor).Address, _ => "NotDone");
+        await AssertAllProgramsFailAsync(cluster.GetMember(survivor).Address, _ => "Unavailable");
     }
 
     [Fact]
@@ -164,7 +164,7 @@ public sealed class ClientsPageTests(ClientProgramsFixture programs) : IClassFix
 
         // The client library opens its session first, and so knows that it has asked for no id.
         await AssertAllProgramsFailAsync($"{silent.LocalEndpoint}", language =>
-            language == ".NET" ? "NotDone" : "Unknown"
+            language == ".NET" ? "Unavailable" : "OutcomeUnknown"
         );
     }
 
@@ -178,7 +178,7 @@ public sealed class ClientsPageTests(ClientProgramsFixture programs) : IClassFix
         await AssertProgramFailsAsync(
             ClientsPage.SequenceSections.Single(section => section.Language == "curl"),
             $"{listener.LocalEndpoint}",
-            "Unknown"
+            "OutcomeUnknown"
         );
         await responseTask;
     }

@@ -4,7 +4,7 @@ using Ordo.EndToEnd.Tests.Clusters;
 namespace Ordo.EndToEnd.Tests.Docs;
 
 /// <summary>
-/// What the pages of docs/moving tell a reader to type into the *old* system holds it: typed into the real one, where
+/// What the docs/migration pages tell a reader to type into the *old* system holds it: typed into the real one, where
 /// that is installed. (What they type into Ordo, all tests of pages try.)
 /// </summary>
 public sealed partial class MigrationGuideTests
@@ -187,7 +187,7 @@ public sealed partial class MigrationGuideTests
     }
 
     private static string ReadPage(string page) =>
-        File.ReadAllText(Path.Combine(Repository.Root, "docs", "moving", $"{page}.md")).ReplaceLineEndings("\n");
+        File.ReadAllText(Path.Combine(Repository.Root, "docs", "migration", $"{page}.md")).ReplaceLineEndings("\n");
 
     [GeneratedRegex(
         "^```sql\n(?<body>.*?)^```$",

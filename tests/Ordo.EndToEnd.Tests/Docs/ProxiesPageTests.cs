@@ -32,8 +32,8 @@ public sealed class ProxiesPageTests
         var environment = new Dictionary<string, string>
         {
             ["ORDO_SERVER"] = url,
-            ["SSL_CERT_FILE"] = Path.Combine(certificates, "authority.pem"),
-            ["CURL_CA_BUNDLE"] = Path.Combine(certificates, "authority.pem"),
+            ["SSL_CERT_FILE"] = Path.Combine(certificates, "ca.pem"),
+            ["CURL_CA_BUNDLE"] = Path.Combine(certificates, "ca.pem"),
         };
         await Eventually.TrueAsync(
             () => $"{proxy} forwards requests. It reported: {string.Join('\n', proxyProcess.ErrorLines)}",

@@ -32,7 +32,7 @@ public sealed class FailoverTests
         var (history, kills) = await RunLoadWhileKillingLeadersAsync(cluster, callers, killCount, idCount);
         var elapsed = Stopwatch.GetElapsedTime(startedAt);
 
-        SaveLog("main-job.log", cluster, history, kills);
+        SaveLog("failover-http.log", cluster, history, kills);
         history.AssertGapFree();
         history.AssertRealTimeOrder();
         var next = await CrashAndRestartAllAsync(cluster);
@@ -47,12 +47,12 @@ public sealed class FailoverTests
             failoverTimes[^1].TotalMilliseconds
         );
         MeasurementLog.Write(
-            "main-job.txt",
+            "failover-http.txt",
             [
-                $"main job: {history.Count} ids, {killCount} leader kills, {3 * CallersPerMember} callers on 3 members, {elapsed.TotalSeconds:0} s",
-                $"main job: every id 1 to {history.Count} once, in real-time order; after a kill of all members the next id is {next}",
-                $"main job: gap until the next id: median {median:0} ms, worst {worst:0} ms (bars: 500 ms, 1000 ms)",
-                $"main job: calls: median {history.MedianLatency.TotalMilliseconds:0.0} ms, longest {history.MaxLatency.TotalMilliseconds:0} ms, "
+                $"failover: {history.Count} ids, {killCount} leader kills, {3 * CallersPerMember} callers on 3 members, {elapsed.TotalSeconds:0} s",
+                $"failover: every id 1 to {history.Count} once, in real-time order; after a kill of all members the next id is {next}",
+                $"failover: gap until the next id: median {median:0} ms, worst {worst:0} ms (bars: 500 ms, 1000 ms)",
+                $"failover: calls: median {history.MedianLatency.TotalMilliseconds:0.0} ms, longest {history.MaxLatency.TotalMilliseconds:0} ms, "
                     + $"{history.RetriedCount} had to ask again",
             ]
         );
@@ -77,13 +77,13 @@ public sealed class FailoverTests
 
         history.AssertGapFree();
         history.AssertRealTimeOrder();
-        SaveLog("client-job.log", cluster, history, kills);
+        SaveLog("failover-client.log", cluster, history, kills);
         var failoverTimes = kills
             .Select(kill => history.GetFailoverTime(kill.KilledAt, kill.ExitedAt))
             .Order()
             .ToList();
         MeasurementLog.Write(
-            "client-job.txt",
+            "failover-client.txt",
             [
                 $"client library: {history.Count} ids, {killCount} leader kills, {ClientLibraryCallerCount} callers over 3 clients: each id once, in real-time order, no call failed",
                 $"client library: gap until the next id: median {failoverTimes[failoverTimes.Count / 2].TotalMilliseconds:0} ms, worst {failoverTimes[^1].TotalMilliseconds:0} ms; "

@@ -16,7 +16,7 @@ public sealed partial class LabPageTests(ChromiumFixture chromium, LabServerFixt
 {
     private const string InitialFragment = "#seed=7&members=5";
 
-    /// <summary>Tours of machines with a planted defect, and the lamp that goes out.</summary>
+    /// <summary>Tours of machines with an injected bug, and the invariant that is violated.</summary>
     public static TheoryData<string, string> InjectedBugTours
     {
         get
@@ -24,13 +24,13 @@ public sealed partial class LabPageTests(ChromiumFixture chromium, LabServerFixt
             using var tours = JsonDocument.Parse(
                 File.ReadAllBytes(Path.Combine(Repository.Root, "tools/Ordo.Lab/wwwroot/tours.json"))
             );
-            var bugTours = tours.RootElement.EnumerateArray().Where(tour => tour.TryGetProperty("defect", out _));
+            var bugTours = tours.RootElement.EnumerateArray().Where(tour => tour.TryGetProperty("bug", out _));
             return
             [
                 .. bugTours.Select(tour =>
                     (
                         tour.GetProperty("name").GetString()!,
-                        tour.GetProperty("steps").EnumerateArray().Last().GetProperty("lamp").GetString()!
+                        tour.GetProperty("steps").EnumerateArray().Last().GetProperty("invariant").GetString()!
                     )
                 ),
             ];
@@ -50,7 +50,7 @@ public sealed partial class LabPageTests(ChromiumFixture chromium, LabServerFixt
         var before = await GetLastOrderIdAsync(page);
         await Eventually.TrueAsync("ids go on", async () => await GetLastOrderIdAsync(page) > before + 100);
         await page.GetByRole(AriaRole.Button, new() { Name = "Pause" }).ClickAsync();
-        await Expect(page.Locator("#lamps .out")).ToHaveCountAsync(0);
+        await Expect(page.Locator("#invariants .violated")).ToHaveCountAsync(0);
         await AssertUrlReproducesStateAsync(page);
         browserErrors.AssertNoErrors();
     }
@@ -75,7 +75,7 @@ public sealed partial class LabPageTests(ChromiumFixture chromium, LabServerFixt
         }
 
         await Expect(page.Locator("#members .down")).ToHaveCountAsync(1);
-        await Expect(page.Locator("#lamps .out")).ToHaveCountAsync(0);
+        await Expect(page.Locator("#invariants .violated")).ToHaveCountAsync(0);
         await AssertUrlReproducesStateAsync(page); // It went on from copies of the members' memory, and this begins with nothing.
         browserErrors.AssertNoErrors();
     }
@@ -101,16 +101,17 @@ public sealed partial class LabPageTests(ChromiumFixture chromium, LabServerFixt
     {
         var (page, browserErrors) = await OpenAsync(InitialFragment);
         await page.GetByLabel("Tours").SelectOptionAsync(tour);
-        await Expect(page.Locator("#told button").First).ToBeVisibleAsync(new() { Timeout = 600_000 }); // The machine is built first.
+        // The lab is built with the injected bug first.
+        await Expect(page.Locator("#tour-content button").First).ToBeVisibleAsync(new() { Timeout = 600_000 });
         while (await page.GetByRole(AriaRole.Button, new() { Name = "Once more" }).CountAsync() == 0)
         {
-            await Expect(page.Locator("#lamps .out")).ToHaveCountAsync(0);
-            await page.Locator("#told button").First.ClickAsync();
-            await Expect(page.Locator("#told button").First).ToBeVisibleAsync();
+            await Expect(page.Locator("#invariants .violated")).ToHaveCountAsync(0);
+            await page.Locator("#tour-content button").First.ClickAsync();
+            await Expect(page.Locator("#tour-content button").First).ToBeVisibleAsync();
         }
 
-        await Expect(page.Locator("#lamps .out")).ToHaveTextAsync(invariant);
-        await Expect(page.Locator("#broken")).ToContainTextAsync("broken on purpose");
+        await Expect(page.Locator("#invariants .violated")).ToHaveTextAsync(invariant);
+        await Expect(page.Locator("#violation")).ToContainTextAsync("broken on purpose");
         browserErrors.AssertNoErrors();
     }
 
@@ -167,12 +168,12 @@ public sealed partial class LabPageTests(ChromiumFixture chromium, LabServerFixt
             page.Url.Contains($"&at={await GetSimulatedSecondsAsync(page)}&", StringComparison.Ordinal)
         );
         await page.Locator("#members .leader").ClickAsync();
-        var state = await page.Locator("#state").InnerTextAsync();
+        var state = await page.Locator("#member-state").InnerTextAsync();
         Assert.Matches("state [0-9a-f-]+ after [0-9]+ commands", state);
         var (secondPage, browserErrors) = await OpenAsync(new Uri(page.Url).Fragment);
         await Expect(secondPage.Locator("#diagram")).ToBeVisibleAsync(); // The moment is reached.
         await secondPage.Locator("#members .leader").ClickAsync();
-        await Expect(secondPage.Locator("#state")).ToHaveTextAsync(state);
+        await Expect(secondPage.Locator("#member-state")).ToHaveTextAsync(state);
         browserErrors.AssertNoErrors();
     }
 
@@ -192,7 +193,7 @@ public sealed partial class LabPageTests(ChromiumFixture chromium, LabServerFixt
 
     private static async Task<int> GetLastOrderIdAsync(IPage page) =>
         int.Parse(
-            OrderIdRegex().Match(await page.Locator("#last").InnerTextAsync()).Groups["id"].Value,
+            OrderIdRegex().Match(await page.Locator("#last-ids").InnerTextAsync()).Groups["id"].Value,
             CultureInfo.InvariantCulture
         );
 

@@ -43,7 +43,7 @@ internal sealed class MultiHostTestbed : IAsyncDisposable
         }
 
         string[] unshareOptions = ["--fork", "--kill-child", "--pid", "--net", "--mount"];
-        var script = Path.Combine(Repository.Root, "tests", "Ordo.EndToEnd.Tests", "MultiHost", "machines.sh");
+        var script = Path.Combine(Repository.Root, "tests", "Ordo.EndToEnd.Tests", "MultiHost", "hosts.sh");
         var runtime = Path.GetFullPath(Path.Combine(RuntimeEnvironment.GetRuntimeDirectory(), "../../.."));
         _supervisor = TestProcess.Start(
             "/",
@@ -142,6 +142,6 @@ internal sealed class MultiHostTestbed : IAsyncDisposable
             .GetDescendants(_supervisor.Id)
             .Cast<int?>()
             .FirstOrDefault(process =>
-                UnixProcess.GetCommandLine(process!.Value).StartsWith($"machine-{host} ", StringComparison.Ordinal)
+                UnixProcess.GetCommandLine(process!.Value).StartsWith($"host-{host} ", StringComparison.Ordinal)
             );
 }

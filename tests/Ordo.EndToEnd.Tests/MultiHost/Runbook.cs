@@ -24,9 +24,9 @@ internal sealed partial class Runbook(string name)
         )
         {
             var (target, command, expectedOutput) = (
-                step.Groups["on"].Value,
+                step.Groups["host"].Value,
                 step.Groups["command"].Value,
-                step.Groups["shown"].Value.TrimEnd('\n')
+                step.Groups["output"].Value.TrimEnd('\n')
             );
             foreach (
                 var host in Enumerable
@@ -42,8 +42,8 @@ internal sealed partial class Runbook(string name)
                             "/bin/cp",
                             [
                                 "-r",
-                                scpMatch.Groups["what"].Value,
-                                testbed.GetHomeDirectory(int.Parse(scpMatch.Groups["to"].Value)),
+                                scpMatch.Groups["source"].Value,
+                                testbed.GetHomeDirectory(int.Parse(scpMatch.Groups["host"].Value)),
                             ]
                         )
                     ).AssertSuccess();
@@ -71,11 +71,11 @@ internal sealed partial class Runbook(string name)
         }
     }
 
-    [GeneratedRegex(@"^scp -r (?<what>\S+) ordo(?<to>\d):$", RegexOptions.ExplicitCapture, RegexDefaults.TimeoutMs)]
+    [GeneratedRegex(@"^scp -r (?<source>\S+) ordo(?<host>\d):$", RegexOptions.ExplicitCapture, RegexDefaults.TimeoutMs)]
     private static partial Regex ScpCommandRegex();
 
     [GeneratedRegex(
-        @"^(<!-- )?(?<on>ordo\d|each)\# (?<command>.*?)( -->)?\n(?<shown>((?!ordo\d\# |each\# |```|<!--|\n).*\n)*)",
+        @"^(<!-- )?(?<host>ordo\d|each)\# (?<command>.*?)( -->)?\n(?<output>((?!ordo\d\# |each\# |```|<!--|\n).*\n)*)",
         RegexOptions.Multiline | RegexOptions.ExplicitCapture,
         RegexDefaults.TimeoutMs
     )]

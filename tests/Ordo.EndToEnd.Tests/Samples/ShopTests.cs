@@ -9,7 +9,7 @@ namespace Ordo.Samples.Tests;
 public sealed class ShopTests : IDisposable
 {
     private const string FailInsertsTriggerSql =
-        "CREATE TRIGGER refuse BEFORE INSERT ON documents BEGIN SELECT RAISE(ABORT, 'no paper'); END";
+        "CREATE TRIGGER reject_insert BEFORE INSERT ON documents BEGIN SELECT RAISE(ABORT, 'no paper'); END";
 
     private readonly TemporaryFolder _folder = new();
 
@@ -23,7 +23,7 @@ public sealed class ShopTests : IDisposable
         var first = await PlaceOrderAsync(http, "o-1");
         Assert.Equal(
             (FormatNumber(1), "o-1", "Ada", 1250, null),
-            (first.Number, first.OrderId, first.Customer, first.Cents, first.TakesBack)
+            (first.Number, first.OrderId, first.Customer, first.Cents, first.CreditedInvoice)
         );
         Assert.Equal(FormatNumber(2), (await PlaceOrderAsync(http, "o-2")).Number);
         Assert.Equal(first, await PlaceOrderAsync(http, "o-1"));
@@ -52,7 +52,7 @@ public sealed class ShopTests : IDisposable
         }
 
         Assert.Single(await ListDocumentsAsync(http));
-        ExecuteSql("DROP TRIGGER refuse");
+        ExecuteSql("DROP TRIGGER reject_insert");
         Assert.Equal(FormatNumber(3), (await PlaceOrderAsync(http, "o-3")).Number); // 2 belongs to the order that failed, whoever comes meanwhile.
         Assert.Equal(FormatNumber(2), (await PlaceOrderAsync(http, "o-2")).Number);
         Assert.Equal(
@@ -68,7 +68,7 @@ public sealed class ShopTests : IDisposable
         await using var cluster = SampleProcess.Start(
             "Worker",
             _folder["cluster"],
-            "--Every",
+            "--Interval",
             "1.00:00:00",
             $"--Ordo:apiPort={port}"
         );
@@ -77,7 +77,7 @@ public sealed class ShopTests : IDisposable
         using var http = await shop.CreateHttpClientAsync();
         ExecuteSql(FailInsertsTriggerSql);
         (await PostOrderAsync(http, "o-1")).Dispose();
-        ExecuteSql("DROP TRIGGER refuse");
+        ExecuteSql("DROP TRIGGER reject_insert");
         Assert.Equal(FormatNumber(2), (await PlaceOrderAsync(http, "o-2")).Number);
         for (var i = 0; i < 2; i++)
         {
@@ -87,7 +87,7 @@ public sealed class ShopTests : IDisposable
             var credit = await ReadDocumentAsync(reversed);
             Assert.Equal(
                 (FormatNumber(1, "CN"), FormatNumber(2), -1250),
-                (credit.Number, credit.TakesBack, credit.Cents)
+                (credit.Number, credit.CreditedInvoice, credit.Cents)
             );
         }
 
@@ -114,7 +114,7 @@ public sealed class ShopTests : IDisposable
         await using var cluster = SampleProcess.Start(
             "Worker",
             _folder["cluster"],
-            "--Every",
+            "--Interval",
             "1.00:00:00",
             $"--Ordo:apiPort={port}"
         );
@@ -155,7 +155,7 @@ public sealed class ShopTests : IDisposable
             await shop.KillAsync();
         }
 
-        ExecuteSql("DROP TRIGGER refuse");
+        ExecuteSql("DROP TRIGGER reject_insert");
         await using var restarted = Start();
         using var restartedHttp = await restarted.CreateHttpClientAsync();
         Assert.Equal(FormatNumber(2), (await PlaceOrderAsync(restartedHttp, "o-2")).Number);
@@ -169,7 +169,7 @@ public sealed class ShopTests : IDisposable
         await using var cluster = SampleProcess.Start(
             "Worker",
             _folder["cluster"],
-            "--Every",
+            "--Interval",
             "1.00:00:00",
             $"--Ordo:apiPort={port}"
         );
@@ -243,6 +243,6 @@ public sealed class ShopTests : IDisposable
         string OrderId,
         string Customer,
         long Cents,
-        string? TakesBack
+        string? CreditedInvoice
     );
 }

@@ -13,7 +13,7 @@ public sealed class WorkerTests : IDisposable
             await using var worker = SampleProcess.Start(
                 "Worker",
                 _folder["worker"],
-                "--Every",
+                "--Interval",
                 "00:00:00.001",
                 "--Count",
                 "3"
@@ -34,12 +34,12 @@ public sealed class WorkerTests : IDisposable
         await using var cluster = SampleProcess.Start(
             "Worker",
             _folder["cluster"],
-            "--Every",
+            "--Interval",
             "1.00:00:00",
             $"--Ordo:apiPort={port}"
         );
         Assert.Equal(1, await cluster.WaitForNumberAsync("ticket"));
-        string[] arguments = ["--Every", "00:00:00.001", "--Count", "20", $"--Ordo:Endpoints:0=127.0.0.1:{port}"];
+        string[] arguments = ["--Interval", "00:00:00.001", "--Count", "20", $"--Ordo:Endpoints:0=127.0.0.1:{port}"];
         await using var first = SampleProcess.Start("Worker", _folder["first"], arguments);
         await using var second = SampleProcess.Start("Worker", _folder["second"], arguments);
         var ids = await Task.WhenAll(ReadIdsAsync(first, 20), ReadIdsAsync(second, 20));
@@ -54,7 +54,7 @@ public sealed class WorkerTests : IDisposable
         await using var cluster = SampleProcess.Start(
             "Worker",
             _folder["cluster"],
-            "--Every",
+            "--Interval",
             "1.00:00:00",
             $"--Ordo:apiPort={port}"
         );
@@ -63,7 +63,7 @@ public sealed class WorkerTests : IDisposable
         await using var worker = SampleProcess.Start(
             "Worker",
             _folder["worker"],
-            "--Every",
+            "--Interval",
             "00:00:00.001",
             $"--Ordo:Endpoints:0=127.0.0.1:{port}"
         );

@@ -42,11 +42,11 @@ public sealed class BrowserGuardTests(BrowserGuardTests.MemberFixture member)
     }
 
     [Theory]
-    [InlineData("GET", "as", "Sec-Fetch-Site: cross-site|Sec-Fetch-Mode: no-cors")]
-    [InlineData("GET", "as", "Sec-Fetch-Site: cross-site|Sec-Fetch-Mode: navigate")]
-    [InlineData("GET", "as", "Sec-Fetch-Site: none")] // A link in an email that redirects here.
-    [InlineData("GET", "as", "Host: 0.0.0.0:7410|" + BrowserUserAgent)] // No Sec-Fetch-Site, because this is not localhost.
-    [InlineData("HEAD", "AS", BrowserUserAgent)]
+    [InlineData("GET", "consumer", "Sec-Fetch-Site: cross-site|Sec-Fetch-Mode: no-cors")]
+    [InlineData("GET", "consumer", "Sec-Fetch-Site: cross-site|Sec-Fetch-Mode: navigate")]
+    [InlineData("GET", "consumer", "Sec-Fetch-Site: none")] // A link in an email that redirects here.
+    [InlineData("GET", "consumer", "Host: 0.0.0.0:7410|" + BrowserUserAgent)] // No Sec-Fetch-Site, because this is not localhost.
+    [InlineData("HEAD", "CONSUMER", BrowserUserAgent)]
     public async Task A_cross_origin_page_cannot_move_a_consumer_offset(string method, string parameter, string headers)
     {
         var topic = $"/v1/topics/{Guid.NewGuid()}";

@@ -123,7 +123,7 @@ public sealed class EndpointAuthorizationTests
             cancellationToken: Cancellation
         );
         Assert.Equal((int)StatusCode.PermissionDenied, await NextAsync(stream, "orders"));
-        await GrantLimitedUserAsync(http, "take");
+        await GrantLimitedUserAsync(http, "write");
         Assert.Equal(0, await NextAsync(stream, "zzz-orders"));
         await GrantLimitedUserAsync(http);
         Assert.Equal((int)StatusCode.PermissionDenied, await NextAsync(stream, "zzz-orders"));

@@ -21,20 +21,20 @@ public sealed class MultiTenancyTests
         await cluster.StartAsync(1);
         var api = cluster.CreateClient(1);
         var admin = await CreateUserAsync(api, "root", "admin");
-        var heavyUser = await CreateUserAsync(api, "greedy", "take", admin);
-        var lightUser = await CreateUserAsync(api, "modest", "take", admin);
+        var heavyUser = await CreateUserAsync(api, "greedy", "write", admin);
+        var lightUser = await CreateUserAsync(api, "modest", "write", admin);
         Assert.Equal(HttpStatusCode.OK, (await PublishAsync(heavyUser)).Status);
 
         var rejected = await PublishAsync(heavyUser);
 
-        Assert.Equal((HttpStatusCode.TooManyRequests, "topics-full"), (rejected.Status, rejected.ErrorCode));
+        Assert.Equal((HttpStatusCode.TooManyRequests, "topic-quota-exceeded"), (rejected.Status, rejected.ErrorCode));
         Assert.Equal(HttpStatusCode.OK, (await PublishAsync(lightUser)).Status);
         var quotas = (await api.SendAsync("GET", "/v1/cluster/quotas", headers: admin)).Json["quotas"]!.AsArray();
         var row = quotas.Single(row => (string?)row!["user"] == "greedy" && (string?)row["resource"] == "messages")!;
         Assert.Equal(256 * 1024, (long)row["maxBytes"]!);
         Assert.InRange((long)row["bytes"]!, 200_000, 200_100);
 
-        await api.PutAsync("/v1/access/greedy", """{"take":[""],"quotaPercent":50}""", admin);
+        await api.PutAsync("/v1/access/greedy", """{"write":[""],"quotaPercent":50}""", admin);
         Assert.Equal(HttpStatusCode.OK, (await PublishAsync(heavyUser)).Status);
 
         Task<TestResponse> PublishAsync((string, string) user) =>
@@ -50,7 +50,7 @@ public sealed class MultiTenancyTests
         await cluster.StartAsync(1);
         var api = cluster.CreateClient(1);
         var admin = await CreateUserAsync(api, "root", "admin");
-        var writer = await CreateUserAsync(api, "shop", "take", admin);
+        var writer = await CreateUserAsync(api, "shop", "write", admin);
 
         Assert.Equal(HttpStatusCode.Forbidden, (await api.PutAsync(path, settings, writer)).Status);
         Assert.Equal(HttpStatusCode.Created, (await api.PutAsync(path, settings, admin)).Status);
@@ -64,7 +64,7 @@ public sealed class MultiTenancyTests
         await using var cluster = new TestCluster(1);
         await cluster.StartAsync(1);
         var api = cluster.CreateClient(1);
-        await CreateUserAsync(api, "shop", "take", await CreateUserAsync(api, "root", "admin"));
+        await CreateUserAsync(api, "shop", "write", await CreateUserAsync(api, "root", "admin"));
         await using var client = new OrdoClient(
             new OrdoClientOptions
             {

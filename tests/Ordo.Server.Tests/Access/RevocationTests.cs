@@ -22,7 +22,7 @@ public sealed class RevocationTests
 
         // The poll stores the consumer's offset before it waits, which shows that it has been admitted.
         var cursor = (await api.SendAsync("GET", MessagesPath, headers: reader)).Json["cursor"];
-        var poll = api.SendAsync("GET", $"{MessagesPath}?as=mailer&from={cursor}&wait=5m", headers: reader);
+        var poll = api.SendAsync("GET", $"{MessagesPath}?consumer=mailer&from={cursor}&wait=5m", headers: reader);
         await Eventually.TrueAsync("the poll is admitted", async () =>
             (await api.SendAsync("GET", "/v1/topics/news", headers: admin)).Text.Contains(
                 "mailer",

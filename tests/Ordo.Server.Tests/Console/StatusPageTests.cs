@@ -110,7 +110,7 @@ public sealed partial class StatusPageTests(SingleMemberFixture member) : IClass
         ];
         var result = await TestProcess.RunAsync(folder.Path, ChromiumPath, [.. options, folder["phone.html"]]);
         Assert.EndsWith(
-            "<title>wider: none</title>",
+            "<title>overflowing: none</title>",
             Assert.Single(result.OutputLines, line => line.Contains("<title>", StringComparison.Ordinal)),
             StringComparison.Ordinal
         );
@@ -124,9 +124,9 @@ public sealed partial class StatusPageTests(SingleMemberFixture member) : IClass
         const string FakeFetchScript = """
             const members = [1, 2, 3].map(id => ({ id, role: 'unreachable', applied: 12345678901, address: '192.168.100.100:65535' }));
             const sequences = [{ name: 'n'.repeat(200), last: 1, step: 1 }, { name: 'a', last: 9007199254740991, step: 1000000000 }];
-            const [rates, times] = [Array(360).fill(123456.78), Array(360).fill(12345.67)];
-            const hour = { everyMs: 10000, ids: rates, messages: rates, p50Ms: times, p99Ms: times, leader: rates.map((_, at) => at % 256) };
-            window.fetch = async path => ({ ok: true, json: async () => ({ 'v1/cluster': { leader: 1, term: 1, members }, 'status.json': hour })[path] ?? { sequences } });
+            const [rates, latencies] = [Array(360).fill(123456.78), Array(360).fill(12345.67)];
+            const series = { intervalMs: 10000, ids: rates, messages: rates, p50Ms: latencies, p99Ms: latencies, leader: rates.map((_, index) => index % 256) };
+            window.fetch = async path => ({ ok: true, json: async () => ({ 'v1/cluster': { leader: 1, term: 1, members }, 'status.json': series })[path] ?? { sequences } });
             """;
         var (page, style) = ((await _api.GetAsync("/")).Text, (await _api.GetAsync("/status.css")).Text);
         var (script, charts) = (await GetInlinedScriptAsync("/status.js"), await GetInlinedScriptAsync("/charts.js"));
@@ -147,16 +147,16 @@ public sealed partial class StatusPageTests(SingleMemberFixture member) : IClass
             );
         return $$"""
             <!doctype html>
-            <title>waits</title>
+            <title>loading</title>
             <iframe width="360" height="3000" frameborder="0" srcdoc="{{WebUtility.HtmlEncode(page)}}"></iframe>
             <script>
-              const look = () => {
+              const checkOverflow = () => {
                 const page = frames[0].document;
-                const wider = [...page.querySelectorAll('html, section, td, figure')].filter(each => each.scrollWidth > each.clientWidth);
-                document.title = page.querySelector('.sequences td') && page.querySelectorAll('svg[aria-label]').length === 4 ? `wider: ${wider.map(each => `${each.tagName} ${each.scrollWidth}`).join() || 'none'}` : 'waits';
-                setTimeout(look, 20);
+                const overflowing = [...page.querySelectorAll('html, section, td, figure')].filter(element => element.scrollWidth > element.clientWidth);
+                document.title = page.querySelector('.sequences td') && page.querySelectorAll('svg[aria-label]').length === 4 ? `overflowing: ${overflowing.map(element => `${element.tagName} ${element.scrollWidth}`).join() || 'none'}` : 'loading';
+                setTimeout(checkOverflow, 20);
               };
-              look();
+              checkOverflow();
             </script>
             """;
     }

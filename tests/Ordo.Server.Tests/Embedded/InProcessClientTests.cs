@@ -235,7 +235,9 @@ public sealed class InProcessClientTests : IAsyncDisposable
         Assert.Throws<ArgumentException>("name", () => client.GetSequence("no name"));
         var orders = client.GetSequence("orders");
         var cancellation = TestContext.Current.CancellationToken;
-        await Assert.ThrowsAsync<ArgumentException>("key", async () => await orders.NextAsync("", cancellation));
+        await Assert.ThrowsAsync<ArgumentException>("idempotencyKey", async () =>
+            await orders.NextAsync("", cancellation)
+        );
         await Assert.ThrowsAsync<ArgumentOutOfRangeException>("count", async () =>
             await orders.NextAsync(0, cancellation)
         );
@@ -251,10 +253,10 @@ public sealed class InProcessClientTests : IAsyncDisposable
         await Assert.ThrowsAsync<ArgumentOutOfRangeException>("keyRetention", () =>
             orders.CreateAsync(keyRetention: TimeSpan.Zero, cancellationToken: cancellation)
         );
-        await Assert.ThrowsAsync<ArgumentException>("key", () =>
+        await Assert.ThrowsAsync<ArgumentException>("idempotencyKey", () =>
             orders.GetByIdempotencyKeyAsync("two words", cancellationToken: cancellation)
         );
-        await Assert.ThrowsAsync<ArgumentOutOfRangeException>("level", () =>
+        await Assert.ThrowsAsync<ArgumentOutOfRangeException>("readLevel", () =>
             orders.GetAsync((ReadLevel)7, cancellation)
         );
         Assert.Empty(_member.SubmittedCommands);

@@ -28,10 +28,10 @@ public sealed class GrpcFailureTests
                 .NextAsync(new NextRequest { Name = "a" }, cancellationToken: Cancellation)
                 .ResponseAsync
         );
-        Assert.Equal((StatusCode.Unavailable, "not-done"), GetStatusAndReason(unavailable));
+        Assert.Equal((StatusCode.Unavailable, "unavailable"), GetStatusAndReason(unavailable));
         Assert.Contains("No leader", unavailable.Status.Detail, StringComparison.Ordinal);
         Assert.Equal(
-            (StatusCode.Unavailable, "not-done"),
+            (StatusCode.Unavailable, "unavailable"),
             GetStatusAndReason(
                 await AssertFailsAsync(
                     CreateSequencesClient(channel)
@@ -42,7 +42,7 @@ public sealed class GrpcFailureTests
         );
         var localRead = new GetRequest { Name = "a", Level = ReadLevel.Local };
         Assert.Equal(
-            (StatusCode.NotFound, "unknown-sequence"),
+            (StatusCode.NotFound, "sequence-not-found"),
             GetStatusAndReason(
                 await AssertFailsAsync(
                     CreateSequencesClient(channel).GetAsync(localRead, cancellationToken: Cancellation).ResponseAsync
@@ -50,7 +50,7 @@ public sealed class GrpcFailureTests
             )
         );
         Assert.Equal(
-            (StatusCode.Unavailable, "not-done"),
+            (StatusCode.Unavailable, "unavailable"),
             GetStatusAndReason(await SendStreamItemAsync(channel, new NextItem { Number = 1, Name = "a" }))
         );
     }
@@ -79,7 +79,7 @@ public sealed class GrpcFailureTests
             .ToList();
         var first = await Task.WhenAny(calls);
         var unavailable = await AssertFailsAsync(first);
-        Assert.Equal((StatusCode.Unavailable, "not-done"), GetStatusAndReason(unavailable));
+        Assert.Equal((StatusCode.Unavailable, "unavailable"), GetStatusAndReason(unavailable));
         Assert.StartsWith("Busy: 5 commands wait", unavailable.Status.Detail, StringComparison.Ordinal);
         await cluster.StartAsync(2);
         var responses = await Task.WhenAll(calls.Where(task => task != first));
@@ -97,10 +97,10 @@ public sealed class GrpcFailureTests
                 .NextAsync(new NextRequest { Name = "a", Key = "k" }, cancellationToken: Cancellation)
                 .ResponseAsync
         );
-        Assert.Equal((StatusCode.DeadlineExceeded, "unknown"), GetStatusAndReason(timedOut));
+        Assert.Equal((StatusCode.DeadlineExceeded, "outcome-unknown"), GetStatusAndReason(timedOut));
         Assert.Contains("same key", timedOut.Status.Detail, StringComparison.Ordinal);
         Assert.Equal(
-            (StatusCode.DeadlineExceeded, "unknown"),
+            (StatusCode.DeadlineExceeded, "outcome-unknown"),
             GetStatusAndReason(
                 await SendStreamItemAsync(
                     channel,
@@ -229,7 +229,7 @@ public sealed class GrpcFailureTests
             );
             Assert.True(
                 await call.ResponseStream.MoveNext(Cancellation)
-                    && call.ResponseStream.Current.Items.Any(item => item.Reason == "not-done")
+                    && call.ResponseStream.Current.Items.Any(item => item.Reason == "unavailable")
             );
         }
 
@@ -311,7 +311,8 @@ public sealed class GrpcFailureTests
             {
                 return await call();
             }
-            catch (RpcException failure) when (failure.Trailers.GetValue("ordo-reason") is "not-done" or "unknown")
+            catch (RpcException failure)
+                when (failure.Trailers.GetValue("ordo-reason") is "unavailable" or "outcome-unknown")
             {
                 Cancellation.ThrowIfCancellationRequested();
             }

@@ -8,7 +8,7 @@ using Ordo.Server.Tests.Hosting;
 namespace Ordo.Server.Tests.Grpc;
 
 /// <summary>
-/// What proto/ordo/v1 promises, as clients of other implementations of gRPC see it: codes, words, deadlines, limits.
+/// What proto/ordo/v1 promises, as clients of other implementations of gRPC see it: codes, reasons, deadlines, limits.
 /// </summary>
 [Tier(TestTier.Integration)]
 public sealed class GrpcInteropTests(GrpcInteropTests.InteropClientsFixture clients)
@@ -49,21 +49,21 @@ public sealed class GrpcInteropTests(GrpcInteropTests.InteropClientsFixture clie
             }
         );
         Assert.Equal((0, "", "", "2"), GetStatusAndFirstId(retried));
-        Assert.True((bool)retried["replies"]![0]!["repeated"]!);
+        Assert.True((bool)retried["replies"]![0]!["replayed"]!);
     }
 
     [Theory]
     [MemberData(nameof(Languages))]
     public async Task Errors_carry_a_status_code_and_a_reason(string language)
     {
-        var name = $"{language}:words";
+        var name = $"{language}:errors";
         await NextAsync(language, new { name, key = "k" });
         Assert.Equal(
             (StatusCode.InvalidArgument, "invalid"),
             GetStatusAndReason(await NextAsync(language, new { name = "ä" }))
         );
         Assert.Equal(
-            (StatusCode.NotFound, "unknown-sequence"),
+            (StatusCode.NotFound, "sequence-not-found"),
             GetStatusAndReason(await NextAsync(language, new { name = $"{name}:no", must_exist = true }))
         );
         Assert.Equal(
@@ -81,12 +81,12 @@ public sealed class GrpcInteropTests(GrpcInteropTests.InteropClientsFixture clie
             )
         );
         Assert.Equal(
-            (StatusCode.AlreadyExists, "differs"),
+            (StatusCode.AlreadyExists, "configuration-mismatch"),
             GetStatusAndReason(await clients.CallAsync(language, $"{ServicePath}Create", [new { name, start = 7 }]))
         );
         await clients.CallAsync(language, $"{ServicePath}Remove", [new { name }]);
         Assert.Equal(
-            (StatusCode.FailedPrecondition, "removed"),
+            (StatusCode.FailedPrecondition, "sequence-removed"),
             GetStatusAndReason(await NextAsync(language, new { name }))
         );
     }
@@ -143,7 +143,7 @@ public sealed class GrpcInteropTests(GrpcInteropTests.InteropClientsFixture clie
         await cluster.StartAsync(1);
         var requests = new object[] { new { name = "a" } };
         Assert.Equal(
-            (StatusCode.Unavailable, "not-done"),
+            (StatusCode.Unavailable, "unavailable"),
             GetStatusAndReason(await clients.CallAsync(language, $"{ServicePath}Next", requests, cluster: cluster))
         );
     }
@@ -161,7 +161,7 @@ public sealed class GrpcInteropTests(GrpcInteropTests.InteropClientsFixture clie
         var status = GetStatusAndReason(
             await clients.CallAsync(language, $"{ServicePath}Next", requests, timeout: 0.5, cluster: cluster)
         );
-        Assert.Contains(status, new[] { (StatusCode.DeadlineExceeded, ""), (StatusCode.Unavailable, "not-done") }); // Whichever side's clock is first.
+        Assert.Contains(status, new[] { (StatusCode.DeadlineExceeded, ""), (StatusCode.Unavailable, "unavailable") }); // Whichever side's clock is first.
     }
 
     private Task<JsonNode> NextAsync(string language, object request) =>
@@ -171,12 +171,12 @@ public sealed class GrpcInteropTests(GrpcInteropTests.InteropClientsFixture clie
         (
             (int)result["code"]!,
             (string)result["detail"]!,
-            (string)result["word"]!,
+            (string)result["reason"]!,
             (string)result["replies"]![0]!["first"]!
         );
 
     private static (StatusCode, string) GetStatusAndReason(JsonNode result) =>
-        ((StatusCode)(int)result["code"]!, (string)result["word"]!);
+        ((StatusCode)(int)result["code"]!, (string)result["reason"]!);
 
     /// <summary>
     /// A member on a real port, and a program of each implementation, which skips the tests where it cannot be had.
@@ -216,8 +216,8 @@ public sealed class GrpcInteropTests(GrpcInteropTests.InteropClientsFixture clie
             {
                 process =
                     language == "python"
-                        ? Python.StartScript("peer.py", PythonPackages, ProtoDescriptors)
-                        : GrpcJs.StartScript("peer.js", ProtoDescriptors);
+                        ? Python.StartScript("interop_client.py", PythonPackages, ProtoDescriptors)
+                        : GrpcJs.StartScript("interop_client.js", ProtoDescriptors);
                 _processes.Add(language, process);
             }
 

@@ -50,7 +50,7 @@ public sealed class GrpcShutdownTests
 
         var finalStatuses = Task.WhenAll(ReadFinalStatusAsync(usedStream), ReadFinalStatusAsync(idleStream));
         await member.Server.StopAsync();
-        Assert.All(await finalStatuses, status => Assert.Equal((StatusCode.Unavailable, "not-done"), status));
+        Assert.All(await finalStatuses, status => Assert.Equal((StatusCode.Unavailable, "unavailable"), status));
     }
 
     [Fact]

@@ -28,7 +28,7 @@ public sealed class SequencesServiceTests(SingleMemberFixture member) : IClassFi
             }
         );
         Assert.Equal((2, 6, 1), ToRange(keyed));
-        Assert.True(keyed.KeyExpiresMs > 0 && !keyed.Repeated);
+        Assert.True(keyed.KeyExpiresMs > 0 && !keyed.Replayed);
         var retried = await NextAsync(
             new NextRequest
             {
@@ -37,7 +37,7 @@ public sealed class SequencesServiceTests(SingleMemberFixture member) : IClassFi
                 Key = "k",
             }
         );
-        Assert.Equal((2, 6, true), (retried.First, retried.Last, retried.Repeated));
+        Assert.Equal((2, 6, true), (retried.First, retried.Last, retried.Replayed));
         Assert.Equal(
             (2, 6, 1),
             ToRange(
@@ -132,7 +132,7 @@ public sealed class SequencesServiceTests(SingleMemberFixture member) : IClassFi
             {
                 SessionId = session,
                 Number = 1,
-                LowestAwaited = 1,
+                LowestPending = 1,
             },
         };
         var first = await NextAsync(request);
@@ -182,7 +182,7 @@ public sealed class SequencesServiceTests(SingleMemberFixture member) : IClassFi
                 "Next",
                 new NextRequest { Name = "g:nobody", MustExist = true },
                 StatusCode.NotFound,
-                "unknown-sequence"
+                "sequence-not-found"
             },
             {
                 "SetKeyRetention",
@@ -194,7 +194,7 @@ public sealed class SequencesServiceTests(SingleMemberFixture member) : IClassFi
                 "SetKeyRetention",
                 new SetKeyRetentionRequest { Name = "g:nobody", KeyRetentionMs = 1000 },
                 StatusCode.NotFound,
-                "unknown-sequence"
+                "sequence-not-found"
             },
             {
                 "Create",
@@ -212,7 +212,7 @@ public sealed class SequencesServiceTests(SingleMemberFixture member) : IClassFi
                 "Get",
                 new GetRequest { Name = "g:nobody" },
                 StatusCode.NotFound,
-                "unknown-sequence"
+                "sequence-not-found"
             },
             {
                 "Get",
@@ -236,13 +236,13 @@ public sealed class SequencesServiceTests(SingleMemberFixture member) : IClassFi
                 "GetKey",
                 new GetKeyRequest { Name = "g:nobody", Key = "k" },
                 StatusCode.NotFound,
-                "unknown-key"
+                "key-not-found"
             },
             {
                 "CloseSession",
                 new CloseSessionRequest { SessionId = 4711 },
                 StatusCode.NotFound,
-                "session-unknown"
+                "session-not-found"
             },
         };
 
@@ -338,8 +338,8 @@ public sealed class SequencesServiceTests(SingleMemberFixture member) : IClassFi
         Assert.Equal((2, 11, 1), (items[8].First, items[8].Last, items[8].Step));
         Assert.Equal(((int)StatusCode.InvalidArgument, (int)StatusCode.NotFound), (items[9].Code, items[10].Code));
         Assert.All([items[9], items[10]], item => Assert.NotEmpty(item.Detail));
-        Assert.Equal(["invalid", "unknown-sequence"], [items[9].Reason, items[10].Reason]);
-        Assert.Equal((12, 12, true), (items[11].First, items[12].First, items[11].Repeated ^ items[12].Repeated));
+        Assert.Equal(["invalid", "sequence-not-found"], [items[9].Reason, items[10].Reason]);
+        Assert.Equal((12, 12, true), (items[11].First, items[12].First, items[11].Replayed ^ items[12].Replayed));
     }
 
     [Fact]
@@ -412,7 +412,7 @@ public sealed class SequencesServiceTests(SingleMemberFixture member) : IClassFi
     public async Task Describe_returns_the_cluster_id_leader_and_members()
     {
         var cluster = await _client.CallUnaryAsync<DescribeReply>("/ordo.v1.Cluster/Describe", new DescribeRequest());
-        Assert.Equal((1u, 1u), (cluster.Leader, cluster.AnsweredBy));
+        Assert.Equal((1u, 1u), (cluster.Leader, cluster.ResponderId));
         Assert.NotEqual(Guid.Empty, Guid.Parse(cluster.ClusterId));
         Assert.Equal(
             ("leader", true, 1u),

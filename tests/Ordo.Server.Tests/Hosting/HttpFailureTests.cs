@@ -18,7 +18,7 @@ public sealed class HttpFailureTests
         var api = cluster.CreateClient(1);
         var unavailable = await api.PostAsync("/v1/sequences/a/next");
         Assert.Equal(
-            (HttpStatusCode.ServiceUnavailable, "not-done", "1"),
+            (HttpStatusCode.ServiceUnavailable, "unavailable", "1"),
             (unavailable.Status, unavailable.ErrorCode, unavailable.GetHeader("Retry-After"))
         );
         Assert.Contains("No leader", (string?)unavailable.Json["detail"], StringComparison.Ordinal);
@@ -57,7 +57,7 @@ public sealed class HttpFailureTests
         var first = await Task.WhenAny(requests);
         var unavailable = await first;
         Assert.Equal(
-            (HttpStatusCode.ServiceUnavailable, "not-done", "1"),
+            (HttpStatusCode.ServiceUnavailable, "unavailable", "1"),
             (unavailable.Status, unavailable.ErrorCode, unavailable.GetHeader("Retry-After"))
         );
         Assert.StartsWith("Busy: 5 commands wait", (string?)unavailable.Json["detail"], StringComparison.Ordinal);
@@ -88,7 +88,7 @@ public sealed class HttpFailureTests
         await cluster.StopAsync(follower);
 
         var timedOut = await cluster.CreateClient(leader).PostAsync("/v1/sequences/a/next", ("Idempotency-Key", "k"));
-        Assert.Equal((HttpStatusCode.GatewayTimeout, "unknown"), (timedOut.Status, timedOut.ErrorCode));
+        Assert.Equal((HttpStatusCode.GatewayTimeout, "outcome-unknown"), (timedOut.Status, timedOut.ErrorCode));
         Assert.Contains("same key", (string?)timedOut.Json["detail"], StringComparison.Ordinal);
 
         await cluster.StartAsync(follower);

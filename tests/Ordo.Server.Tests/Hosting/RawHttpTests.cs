@@ -168,7 +168,7 @@ public sealed class RawHttpTests
         using var third = await ConnectAsync(cluster.Members[0]);
         Assert.Equal(0, await third.ReceiveAsync(new byte[1], TestContext.Current.CancellationToken));
         await AssertGetSucceedsAsync(first);
-        await AssertGetSucceedsAsync(second, "/metrics", "\nordo_connections_refused_total 1\n");
+        await AssertGetSucceedsAsync(second, "/metrics", "\nordo_connections_rejected_total 1\n");
     }
 
     private static async Task<TestCluster> StartSingleMemberAsync()

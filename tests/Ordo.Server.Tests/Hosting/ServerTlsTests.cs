@@ -146,7 +146,7 @@ public sealed class ServerTlsTests : IDisposable
             {
                 Ca = _directory["none.pem"],
             },
-            "tls:authority is ",
+            "tls:ca is ",
             "there is no such file."
         );
         AssertStartupFails(

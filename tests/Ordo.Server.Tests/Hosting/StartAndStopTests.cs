@@ -180,7 +180,7 @@ public sealed class StartAndStopTests
             var response in (await Task.WhenAll(requests.Select(IgnoreConnectionErrorAsync))).OfType<TestResponse>()
         )
         {
-            Assert.True(response.Status == HttpStatusCode.OK || response.ErrorCode == "not-done", response.Text);
+            Assert.True(response.Status == HttpStatusCode.OK || response.ErrorCode == "unavailable", response.Text);
         }
     }
 

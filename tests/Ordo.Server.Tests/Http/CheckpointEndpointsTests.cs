@@ -24,7 +24,7 @@ public sealed class CheckpointEndpointsTests
         var api = new TestApiClient(client);
         await api.PutAsync("/v1/topics/state", """{"maxMessages":2}""");
         await api.SendAsync("POST", "/v1/topics/state/messages?lines=true", "1\n2\n3");
-        Assert.Equal("no-checkpoint", (await api.GetAsync("/v1/topics/state/checkpoint")).ErrorCode);
+        Assert.Equal("checkpoint-not-found", (await api.GetAsync("/v1/topics/state/checkpoint")).ErrorCode);
 
         var saved = RandomNumberGenerator.GetBytes(CheckpointSize);
         Assert.Equal(HttpStatusCode.NoContent, await SaveCheckpointAsync(client, "state", 2, saved));
@@ -51,7 +51,7 @@ public sealed class CheckpointEndpointsTests
         using var client = new HttpClient(handler) { BaseAddress = cluster.CreateClient(1).Address };
         Assert.Equal(HttpStatusCode.NotFound, await SaveCheckpointAsync(client, "unknown", 1, [1]));
         Assert.Equal(
-            "unknown-topic",
+            "topic-not-found",
             (await cluster.CreateClient(1).GetAsync("/v1/topics/unknown/checkpoint")).ErrorCode
         );
         await cluster.CreateClient(1).PutAsync("/v1/topics/full", "{}");

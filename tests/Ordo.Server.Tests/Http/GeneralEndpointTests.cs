@@ -43,7 +43,7 @@ public sealed class GeneralEndpointTests(SingleMemberFixture member) : IClassFix
     {
         var response = await _api.SendAsync(method, path);
         Assert.Equal(
-            (HttpStatusCode.NotFound, "application/problem+json", "unknown-path"),
+            (HttpStatusCode.NotFound, "application/problem+json", "path-not-found"),
             (response.Status, response.MediaType, response.ErrorCode)
         );
     }
@@ -61,7 +61,7 @@ public sealed class GeneralEndpointTests(SingleMemberFixture member) : IClassFix
     {
         var response = await _api.SendAsync(method, path);
         Assert.Equal(
-            (HttpStatusCode.MethodNotAllowed, "application/problem+json", "method"),
+            (HttpStatusCode.MethodNotAllowed, "application/problem+json", "method-not-allowed"),
             (response.Status, response.MediaType, response.ErrorCode)
         );
         Assert.Equal(allowed, string.Join(", ", response.Response.Content.Headers.Allow.Order(StringComparer.Ordinal)));

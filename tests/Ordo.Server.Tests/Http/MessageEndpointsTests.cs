@@ -115,9 +115,9 @@ public sealed class MessageEndpointsTests(SingleMemberFixture member) : IClassFi
     public async Task Publish_with_create_false_does_not_create_the_topic()
     {
         var rejected = await _api.SendAsync("POST", "/v1/topics/mistyped/messages?create=false", "x");
-        Assert.Equal((HttpStatusCode.NotFound, "unknown-topic"), (rejected.Status, rejected.ErrorCode));
+        Assert.Equal((HttpStatusCode.NotFound, "topic-not-found"), (rejected.Status, rejected.ErrorCode));
         var read = await _api.GetAsync("/v1/topics/mistyped/messages?wait=5m");
-        Assert.Equal((HttpStatusCode.NotFound, "unknown-topic"), (read.Status, read.ErrorCode));
+        Assert.Equal((HttpStatusCode.NotFound, "topic-not-found"), (read.Status, read.ErrorCode));
     }
 
     [Theory]
@@ -188,7 +188,7 @@ public sealed class MessageEndpointsTests(SingleMemberFixture member) : IClassFi
             new IPEndPoint(IPAddress.Loopback, cluster.Members[0].ApiPort)
         );
         await connection.SendAsync(
-            "GET /v1/topics/quiet/messages?wait=5m&as=reader&from=1 HTTP/1.1\r\nHost: localhost\r\n\r\n"
+            "GET /v1/topics/quiet/messages?wait=5m&consumer=reader&from=1 HTTP/1.1\r\nHost: localhost\r\n\r\n"
         );
         await Eventually.TrueAsync("the place is kept, and it waits", async () =>
             (await api.GetAsync("/v1/topics/quiet")).Text.Contains("\"reader\":1", StringComparison.Ordinal)
@@ -201,16 +201,16 @@ public sealed class MessageEndpointsTests(SingleMemberFixture member) : IClassFi
     public async Task Consumer_resumes_from_its_acknowledged_offset()
     {
         await PublishLinesAsync("kept", 5);
-        Assert.Equal(5, GetMessageTexts((await _api.GetAsync("/v1/topics/kept/messages?as=mailer")).Json).Count);
+        Assert.Equal(5, GetMessageTexts((await _api.GetAsync("/v1/topics/kept/messages?consumer=mailer")).Json).Count);
         Assert.Equal(
             ["3"],
-            GetMessageTexts((await _api.GetAsync("/v1/topics/kept/messages?as=mailer&from=3&limit=1")).Json)
+            GetMessageTexts((await _api.GetAsync("/v1/topics/kept/messages?consumer=mailer&from=3&limit=1")).Json)
         );
         Assert.Equal(
             ["3", "4", "5"],
-            GetMessageTexts((await _api.GetAsync("/v1/topics/kept/messages?as=mailer")).Json)
+            GetMessageTexts((await _api.GetAsync("/v1/topics/kept/messages?consumer=mailer")).Json)
         );
-        await _api.GetAsync("/v1/topics/kept/messages?as=mailer&from=2"); // A late confirmation.
+        await _api.GetAsync("/v1/topics/kept/messages?consumer=mailer&from=2"); // A late confirmation.
         Assert.Equal("""{"mailer":3}""", (await _api.GetAsync("/v1/topics/kept")).Json["readers"]!.ToJsonString());
     }
 
@@ -219,16 +219,19 @@ public sealed class MessageEndpointsTests(SingleMemberFixture member) : IClassFi
     {
         await _api.PutAsync("/v1/topics/short", """{"maxMessages":2}""");
         await PublishLinesAsync("short", 5);
-        var response = await _api.GetAsync("/v1/topics/short/messages?from=2&as=late");
+        var response = await _api.GetAsync("/v1/topics/short/messages?from=2&consumer=late");
         Assert.Equal(
-            (HttpStatusCode.Gone, "history-gone", 0, 4),
+            (HttpStatusCode.Gone, "offset-out-of-range", 0, 4),
             (response.Status, response.ErrorCode, (int)response.Json["checkpoint"]!, (int)response.Json["next"]!)
         );
         Assert.Equal(
             "The topic 'short' no longer has these messages. Go on from offset 4.",
             (string?)response.Json["detail"]
         );
-        Assert.Equal(["4", "5"], GetMessageTexts((await _api.GetAsync("/v1/topics/short/messages?as=late")).Json)); // No place was kept.
+        Assert.Equal(
+            ["4", "5"],
+            GetMessageTexts((await _api.GetAsync("/v1/topics/short/messages?consumer=late")).Json)
+        ); // No place was kept.
     }
 
     [Fact]
@@ -247,7 +250,7 @@ public sealed class MessageEndpointsTests(SingleMemberFixture member) : IClassFi
         await _api.DeleteAsync("/v1/topics/anew");
         await PublishLinesAsync("anew", 2);
         Assert.Equal(
-            "history-gone",
+            "offset-out-of-range",
             (
                 await _api.SendAsync("GET", "/v1/topics/anew/messages", headers: ("Last-Event-ID", $"{topicId}-1"))
             ).ErrorCode
@@ -259,7 +262,7 @@ public sealed class MessageEndpointsTests(SingleMemberFixture member) : IClassFi
     {
         await PublishLinesAsync("skipped", 1);
         Assert.Equal(HttpStatusCode.NoContent, (await _api.PostAsync("/v1/topics/skipped/messages/1/skip")).Status);
-        Assert.Equal("no-message", (await _api.PostAsync("/v1/topics/skipped/messages/2/skip")).ErrorCode);
+        Assert.Equal("message-not-found", (await _api.PostAsync("/v1/topics/skipped/messages/2/skip")).ErrorCode);
     }
 
     [Theory]
@@ -271,7 +274,7 @@ public sealed class MessageEndpointsTests(SingleMemberFixture member) : IClassFi
     [InlineData("wait=30", "wait is '30'; allowed: a time such as 500ms, 30s or 2m, up to 5m.")]
     [InlineData("wait=6m", "wait is '6m'; allowed: a time such as 500ms, 30s or 2m, up to 5m.")]
     [InlineData("wait=s", "wait is 's'; allowed: a time such as 500ms, 30s or 2m, up to 5m.")]
-    [InlineData("as=a%20b", "A reader name must be 1 to 200 characters out of A-Z a-z 0-9 . _ : -")]
+    [InlineData("consumer=a%20b", "A consumer name must be 1 to 200 characters out of A-Z a-z 0-9 . _ : -")]
     [InlineData("from=1", "Last-Event-ID is 'x-1'; allowed: the id of an event of this topic.", "x-1")]
     public async Task Rejects_invalid_read_parameters(string query, string detail, string? lastEventId = null)
     {

@@ -63,7 +63,7 @@ public sealed class MessageEventStreamTests
         var topicId = (await api.GetAsync("/v1/topics/short")).Json["id"];
         Assert.Equal(
             [
-                "event: history-gone",
+                "event: offset-out-of-range",
                 $"id: {topicId}-2",
                 $$"""data: {"checkpoint":0,"next":3,"cursor":"{{topicId}}-2"}""",
             ],
@@ -84,7 +84,7 @@ public sealed class MessageEventStreamTests
             "/v1/topics/short/messages",
             headers: [("Accept", "text/event-stream"), ("Last-Event-ID", $"{topicId}-3")]
         );
-        Assert.Equal((HttpStatusCode.NotFound, "unknown-topic"), (notFound.Status, notFound.ErrorCode));
+        Assert.Equal((HttpStatusCode.NotFound, "topic-not-found"), (notFound.Status, notFound.ErrorCode));
     }
 
     [Fact]
@@ -111,7 +111,7 @@ public sealed class MessageEventStreamTests
         await api.DeleteAsync("/v1/topics/t");
         await api.SendAsync("POST", "/v1/topics/t/messages?lines=true", "1\n2", "text/plain");
         using var resumed = await ServerSentEventReader.OpenAsync(api, "/v1/topics/t/messages?from=2", eventId);
-        Assert.Equal("event: history-gone", (await resumed.ReadEventAsync())[0]);
+        Assert.Equal("event: offset-out-of-range", (await resumed.ReadEventAsync())[0]);
     }
 
     [Theory]

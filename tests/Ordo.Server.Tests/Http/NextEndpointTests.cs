@@ -127,7 +127,7 @@ public sealed class NextEndpointTests(SingleMemberFixture member) : IClassFixtur
         AssertProblem(
             await _api.PostAsync("/v1/sequences/nobody/next?create=false"),
             HttpStatusCode.NotFound,
-            "unknown-sequence",
+            "sequence-not-found",
             "There is no sequence 'nobody'."
         );
         Assert.Equal(HttpStatusCode.NotFound, (await _api.GetAsync("/v1/sequences/nobody")).Status);
@@ -277,7 +277,7 @@ public sealed class NextEndpointTests(SingleMemberFixture member) : IClassFixtur
         AssertProblem(
             response,
             HttpStatusCode.UnsupportedMediaType,
-            "body-type",
+            "unsupported-media-type",
             "This request takes JSON: give it Content-Type application/json."
         );
     }
@@ -338,7 +338,7 @@ public sealed class NextEndpointTests(SingleMemberFixture member) : IClassFixtur
             ).Text
         );
         Assert.Equal(
-            "unknown-sequence",
+            "sequence-not-found",
             (await _api.SendAsync("POST", "/v1/sequences/unsaid/next", """{"create":false}""")).ErrorCode
         );
     }

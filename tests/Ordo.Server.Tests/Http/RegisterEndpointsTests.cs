@@ -60,10 +60,10 @@ public sealed class RegisterEndpointsTests(SingleMemberFixture member) : IClassF
         await CreateRegisterAsync("voided");
         await NextAsync("""{"date":"2026-12-31","key":"order-1"}""", "voided");
         Assert.Equal("""{"name":"voided","number":"V-2026-1","id":1}""", (await VoidAsync("1")).Text);
-        Assert.Equal((HttpStatusCode.Conflict, "void"), GetStatusAndCode(await VoidAsync("\"V-2026-1\"")));
-        Assert.Equal((HttpStatusCode.NotFound, "no-number"), GetStatusAndCode(await VoidAsync("\"V-2026-2\"")));
+        Assert.Equal((HttpStatusCode.Conflict, "number-voided"), GetStatusAndCode(await VoidAsync("\"V-2026-1\"")));
+        Assert.Equal((HttpStatusCode.NotFound, "number-not-found"), GetStatusAndCode(await VoidAsync("\"V-2026-2\"")));
         Assert.Equal(
-            (HttpStatusCode.Conflict, "void"),
+            (HttpStatusCode.Conflict, "number-voided"),
             GetStatusAndCode(await NextAsync("""{"date":"2026-12-31","key":"order-1"}""", "voided"))
         );
         var number = (await _api.GetAsync("/v1/sequences/voided/register?number=V-2026-1")).Json["numbers"]![0]!;
@@ -143,7 +143,7 @@ public sealed class RegisterEndpointsTests(SingleMemberFixture member) : IClassF
         );
         await NextAsync("""{"date":"2026-12-31"}""", "archived");
         Assert.Equal(
-            (HttpStatusCode.Conflict, "register-kept"),
+            (HttpStatusCode.Conflict, "register-not-empty"),
             GetStatusAndCode(await _api.DeleteAsync("/v1/sequences/archived"))
         );
         Assert.Equal(
@@ -178,16 +178,16 @@ public sealed class RegisterEndpointsTests(SingleMemberFixture member) : IClassF
             StringComparison.Ordinal
         );
         Assert.Equal(
-            (HttpStatusCode.NotFound, "no-period"),
+            (HttpStatusCode.NotFound, "period-not-found"),
             GetStatusAndCode(await _api.PutAsync("/v1/sequences/closed/periods/never", """{"closed":true}"""))
         );
     }
 
     [Theory]
-    [InlineData("/v1/sequences/plain/register", "no-format")]
-    [InlineData("/v1/sequences/nothing/register", "unknown-sequence")]
+    [InlineData("/v1/sequences/plain/register", "not-a-register")]
+    [InlineData("/v1/sequences/nothing/register", "sequence-not-found")]
     [InlineData("/v1/sequences/plain/register?from=x", "invalid")]
-    [InlineData("/v1/sequences/plain/register?number=1", "no-format")]
+    [InlineData("/v1/sequences/plain/register?number=1", "not-a-register")]
     public async Task Register_read_reports_a_missing_register_or_invalid_query(string path, string code)
     {
         await _api.PutAsync("/v1/sequences/plain", "{}");

@@ -42,7 +42,7 @@ public sealed class SequenceEndpointsTests(SingleMemberFixture member) : IClassF
     {
         await _api.PutAsync("/v1/sequences/there", """{"start":2,"step":3}""");
         var response = await _api.PutAsync("/v1/sequences/there", """{"start":2,"step":4}""");
-        Assert.Equal((HttpStatusCode.Conflict, "differs"), (response.Status, response.ErrorCode));
+        Assert.Equal((HttpStatusCode.Conflict, "configuration-mismatch"), (response.Status, response.ErrorCode));
         Assert.Equal(
             "The sequence 'there' exists with start 2, step 3 and a key retention of 604800000 ms.",
             (string?)response.Json["detail"]
@@ -147,19 +147,19 @@ public sealed class SequenceEndpointsTests(SingleMemberFixture member) : IClassF
         var removed = await _api.DeleteAsync("/v1/sequences/gone");
         Assert.Equal((HttpStatusCode.NoContent, ""), (removed.Status, removed.Text));
         Assert.Equal(
-            (HttpStatusCode.NotFound, "unknown-sequence"),
+            (HttpStatusCode.NotFound, "sequence-not-found"),
             (
                 (await _api.GetAsync("/v1/sequences/gone")).Status,
                 (await _api.DeleteAsync("/v1/sequences/gone")).ErrorCode
             )
         );
         var rejected = await _api.PostAsync("/v1/sequences/gone/next");
-        Assert.Equal((HttpStatusCode.Conflict, "removed"), (rejected.Status, rejected.ErrorCode));
+        Assert.Equal((HttpStatusCode.Conflict, "sequence-removed"), (rejected.Status, rejected.ErrorCode));
         Assert.Equal(
             "The sequence 'gone' was removed. Create it to take ids again: with start 6 and the step it had, to go on where it ended.",
             (string?)rejected.Json["detail"]
         );
-        Assert.Equal("unknown-sequence", (await _api.PostAsync("/v1/sequences/gone/next?create=false")).ErrorCode);
+        Assert.Equal("sequence-not-found", (await _api.PostAsync("/v1/sequences/gone/next?create=false")).ErrorCode);
 
         var created = await _api.PutAsync("/v1/sequences/gone", "{}");
         Assert.Equal(
@@ -184,7 +184,7 @@ public sealed class SequenceEndpointsTests(SingleMemberFixture member) : IClassF
         Assert.Equal(updated.Text, (await _api.GetAsync("/v1/sequences/kept")).Text);
         Assert.Equal(HttpStatusCode.OK, (await _api.PutAsync("/v1/sequences/kept", "{}")).Status);
         Assert.Equal(
-            "unknown-sequence",
+            "sequence-not-found",
             (await _api.SendAsync("PATCH", "/v1/sequences/nobody", """{"keyRetentionMs":1000}""")).ErrorCode
         );
     }

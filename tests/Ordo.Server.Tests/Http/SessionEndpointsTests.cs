@@ -25,7 +25,10 @@ public sealed class SessionEndpointsTests(SingleMemberFixture member) : IClassFi
         var session = await OpenSessionAsync();
         await NextAsync("mine", session, requestNumber: 1, lowestPending: 1);
         var removed = await _api.DeleteAsync("/v1/sequences/mine", CreateSessionHeaders(session, 1, 1));
-        Assert.Equal((HttpStatusCode.UnprocessableEntity, "number-reused"), (removed.Status, removed.ErrorCode));
+        Assert.Equal(
+            (HttpStatusCode.UnprocessableEntity, "request-number-reused"),
+            (removed.Status, removed.ErrorCode)
+        );
         Assert.Equal(1, (long)(await _api.GetAsync("/v1/sequences/mine")).Json["last"]!);
     }
 
@@ -62,7 +65,7 @@ public sealed class SessionEndpointsTests(SingleMemberFixture member) : IClassFi
         await NextAsync("dropped", session, requestNumber: 1, lowestPending: 1);
         await NextAsync("dropped", session, requestNumber: 2, lowestPending: 2);
         var response = await NextAsync("dropped", session, requestNumber: 1, lowestPending: 1);
-        Assert.Equal((HttpStatusCode.Conflict, "answer-dropped"), (response.Status, response.ErrorCode));
+        Assert.Equal((HttpStatusCode.Conflict, "response-discarded"), (response.Status, response.ErrorCode));
     }
 
     [Fact]
@@ -74,14 +77,14 @@ public sealed class SessionEndpointsTests(SingleMemberFixture member) : IClassFi
             (await NextAsync("window", session, requestNumber: 1024, lowestPending: 1)).Status
         );
         var response = await NextAsync("window", session, requestNumber: 1025, lowestPending: 1);
-        Assert.Equal((HttpStatusCode.Conflict, "session-window"), (response.Status, response.ErrorCode));
+        Assert.Equal((HttpStatusCode.Conflict, "session-window-exceeded"), (response.Status, response.ErrorCode));
     }
 
     [Fact]
     public async Task Rejects_an_unknown_session()
     {
         var response = await NextAsync("stranger", session: "123456789", requestNumber: 1, lowestPending: 1);
-        Assert.Equal((HttpStatusCode.Conflict, "session-unknown"), (response.Status, response.ErrorCode));
+        Assert.Equal((HttpStatusCode.Conflict, "session-not-found"), (response.Status, response.ErrorCode));
     }
 
     [Fact]
@@ -90,11 +93,11 @@ public sealed class SessionEndpointsTests(SingleMemberFixture member) : IClassFi
         var session = await OpenSessionAsync();
         Assert.Equal(HttpStatusCode.NoContent, (await _api.DeleteAsync($"/v1/sessions/{session}")).Status);
         Assert.Equal(
-            "session-unknown",
+            "session-not-found",
             (await NextAsync("closed", session, requestNumber: 1, lowestPending: 1)).ErrorCode
         );
         var retry = await _api.DeleteAsync($"/v1/sessions/{session}");
-        Assert.Equal((HttpStatusCode.NotFound, "session-unknown"), (retry.Status, retry.ErrorCode));
+        Assert.Equal((HttpStatusCode.NotFound, "session-not-found"), (retry.Status, retry.ErrorCode));
     }
 
     [Theory]

@@ -11,7 +11,7 @@ public sealed class TopicCursorTests(SingleMemberFixture member) : IClassFixture
     [Theory]
     [InlineData("page", "")]
     [InlineData("poll", "&wait=5m")]
-    [InlineData("consumer", "&as=mailer")]
+    [InlineData("consumer", "&consumer=mailer")]
     [InlineData("local", "&read=local")]
     public async Task Continuing_in_a_recreated_topic_is_rejected(string name, string query)
     {
@@ -21,7 +21,7 @@ public sealed class TopicCursorTests(SingleMemberFixture member) : IClassFixture
         await RecreateAsync(topic);
 
         var rejected = await _api.GetAsync($"{topic}/messages?from={page["cursor"]}{query}");
-        Assert.Equal((HttpStatusCode.Gone, "history-gone"), (rejected.Status, rejected.ErrorCode));
+        Assert.Equal((HttpStatusCode.Gone, "offset-out-of-range"), (rejected.Status, rejected.ErrorCode));
         Assert.Equal("{}", (await _api.GetAsync(topic)).Json["readers"]!.ToJsonString());
         var resumed = await _api.GetAsync($"{topic}/messages?from={rejected.Json["cursor"]}{query}");
         Assert.Equal("new 1", (string?)resumed.Json["messages"]![0]!["data"]);
@@ -31,11 +31,11 @@ public sealed class TopicCursorTests(SingleMemberFixture member) : IClassFixture
     public async Task A_consumer_that_continues_with_a_plain_offset_in_a_recreated_topic_is_rejected()
     {
         var topic = await PublishAsync("recreated-offset", "old");
-        var next = (await _api.GetAsync($"{topic}/messages?as=mailer")).Json["next"];
-        Assert.Equal(HttpStatusCode.OK, (await _api.GetAsync($"{topic}/messages?as=mailer&from={next}")).Status);
+        var next = (await _api.GetAsync($"{topic}/messages?consumer=mailer")).Json["next"];
+        Assert.Equal(HttpStatusCode.OK, (await _api.GetAsync($"{topic}/messages?consumer=mailer&from={next}")).Status);
         await RecreateAsync(topic);
 
-        var rejected = await _api.GetAsync($"{topic}/messages?as=mailer&from={next}");
+        var rejected = await _api.GetAsync($"{topic}/messages?consumer=mailer&from={next}");
 
         Assert.Equal((HttpStatusCode.Gone, 1), (rejected.Status, (int)rejected.Json["next"]!));
     }
@@ -43,14 +43,17 @@ public sealed class TopicCursorTests(SingleMemberFixture member) : IClassFixture
     [Theory]
     [InlineData("")]
     [InlineData("&wait=5m")]
-    [InlineData("&as=mailer")]
+    [InlineData("&consumer=mailer")]
     [InlineData("&read=local")]
     public async Task An_offset_beyond_the_end_is_rejected(string query)
     {
         var topic = await PublishAsync("short", "one");
         var rejected = await _api.GetAsync($"{topic}/messages?from=99{query}");
         Assert.Equal((HttpStatusCode.Gone, 1), (rejected.Status, (int)rejected.Json["next"]!));
-        Assert.Equal("no-message", (await _api.PutAsync($"{topic}/readers/mailer", """{"next":99}""")).ErrorCode);
+        Assert.Equal(
+            "message-not-found",
+            (await _api.PutAsync($"{topic}/readers/mailer", """{"next":99}""")).ErrorCode
+        );
         Assert.Equal("{}", (await _api.GetAsync(topic)).Json["readers"]!.ToJsonString());
     }
 
@@ -65,8 +68,8 @@ public sealed class TopicCursorTests(SingleMemberFixture member) : IClassFixture
         Assert.Equal(("1", cursor), (checkpoint.GetHeader("Ordo-Offset"), checkpoint.GetHeader("Ordo-Cursor")));
 
         await RecreateAsync(topic);
-        Assert.Equal("unknown-topic", (await AcknowledgeAsync()).ErrorCode);
-        Assert.Equal("unknown-topic", (await SaveCheckpointAsync()).ErrorCode);
+        Assert.Equal("topic-not-found", (await AcknowledgeAsync()).ErrorCode);
+        Assert.Equal("topic-not-found", (await SaveCheckpointAsync()).ErrorCode);
 
         Task<TestResponse> AcknowledgeAsync() =>
             _api.PutAsync($"{topic}/readers/mailer", $$"""{"next":"{{cursor}}"}""");

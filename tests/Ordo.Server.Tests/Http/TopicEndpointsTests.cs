@@ -23,7 +23,7 @@ public sealed partial class TopicEndpointsTests(SingleMemberFixture member) : IC
         var retry = await _api.PutAsync("/v1/topics/news", """{"maxMessages":3,"maxAgeMs":60000}""");
         Assert.Equal((HttpStatusCode.OK, created.Text), (retry.Status, retry.Text));
         Assert.Equal(created.Text, (await _api.GetAsync("/v1/topics/news")).Text);
-        Assert.Equal("differs", (await _api.PutAsync("/v1/topics/news", "{}")).ErrorCode);
+        Assert.Equal("configuration-mismatch", (await _api.PutAsync("/v1/topics/news", "{}")).ErrorCode);
     }
 
     [Fact]
@@ -35,7 +35,7 @@ public sealed partial class TopicEndpointsTests(SingleMemberFixture member) : IC
             (HttpStatusCode.OK, """{"maxMessages":1,"maxBytes":5000,"maxAgeMs":0,"onlyCovered":false}"""),
             (updated.Status, updated.Json["limits"]!.ToJsonString())
         );
-        Assert.Equal("unknown-topic", (await _api.SendAsync("PATCH", "/v1/topics/nobody", "{}")).ErrorCode);
+        Assert.Equal("topic-not-found", (await _api.SendAsync("PATCH", "/v1/topics/nobody", "{}")).ErrorCode);
     }
 
     [Theory]
@@ -57,8 +57,8 @@ public sealed partial class TopicEndpointsTests(SingleMemberFixture member) : IC
     {
         await _api.PutAsync("/v1/topics/gone", "{}");
         Assert.Equal(HttpStatusCode.NoContent, (await _api.DeleteAsync("/v1/topics/gone")).Status);
-        Assert.Equal("unknown-topic", (await _api.DeleteAsync("/v1/topics/gone")).ErrorCode);
-        Assert.Equal("unknown-topic", (await _api.GetAsync("/v1/topics/gone")).ErrorCode);
+        Assert.Equal("topic-not-found", (await _api.DeleteAsync("/v1/topics/gone")).ErrorCode);
+        Assert.Equal("topic-not-found", (await _api.GetAsync("/v1/topics/gone")).ErrorCode);
     }
 
     [Fact]
@@ -91,7 +91,7 @@ public sealed partial class TopicEndpointsTests(SingleMemberFixture member) : IC
         );
         Assert.Equal("""{"mailer":4}""", (await _api.GetAsync("/v1/topics/read")).Json["readers"]!.ToJsonString());
         Assert.Equal(HttpStatusCode.NoContent, (await _api.DeleteAsync("/v1/topics/read/readers/mailer")).Status);
-        Assert.Equal("unknown-reader", (await _api.DeleteAsync("/v1/topics/read/readers/mailer")).ErrorCode);
+        Assert.Equal("consumer-not-found", (await _api.DeleteAsync("/v1/topics/read/readers/mailer")).ErrorCode);
         Assert.Equal("""{}""", (await _api.GetAsync("/v1/topics/read")).Json["readers"]!.ToJsonString());
     }
 

@@ -16,7 +16,7 @@ public sealed partial class MetricsTests(SingleMemberFixture member) : IClassFix
         await _api.PostAsync("/v1/sequences/counted/next?count=7", ("Idempotency-Key", "k"));
         var metrics = await ReadMetricsAsync();
         Assert.Equal(7, metrics["ordo_ids_total"]);
-        Assert.Equal((1, 1, 1), (metrics["ordo_running"], metrics["ordo_sequences"], metrics["ordo_keys"]));
+        Assert.Equal((1, 1, 1), (metrics["ordo_running"], metrics["ordo_sequences"], metrics["ordo_idempotency_keys"]));
         Assert.Equal((1, 0), (metrics["ordo_role{role=\"leader\"}"], metrics["ordo_role{role=\"follower\"}"]));
         Assert.Equal(metrics["ordo_commit_index"], metrics["ordo_applied_index"]);
         Assert.Equal((1, 3), (metrics["ordo_leader"], metrics["ordo_position"]));
@@ -27,7 +27,7 @@ public sealed partial class MetricsTests(SingleMemberFixture member) : IClassFix
             1,
             metrics.Single(metric => metric.Key.StartsWith("ordo_disk_info{fstype=", StringComparison.Ordinal)).Value
         );
-        Assert.Equal(0, metrics["ordo_connections_refused_total"]);
+        Assert.Equal(0, metrics["ordo_connections_rejected_total"]);
         Assert.True(metrics["process_cpu_seconds_total"] > 0 && metrics["dotnet_gc_allocated_bytes_total"] > 0);
     }
 

@@ -96,7 +96,7 @@ public sealed class TraceTests : IAsyncLifetime
             .Where(span => span.ParentSpanId == commandSpan.SpanId)
             .OrderBy(span => span.StartTimeUtc)
             .ToList();
-        Assert.Equal(["ordo.queue", "ordo.order", "ordo.apply"], children.Select(span => span.OperationName));
+        Assert.Equal(["ordo.queue", "ordo.replicate", "ordo.apply"], children.Select(span => span.OperationName));
         var flushes = _spans.Where(span => span.ParentSpanId == children[1].SpanId).ToList();
         Assert.NotEmpty(flushes);
         Assert.All(flushes, flush => Assert.Equal("ordo.flush", flush.OperationName));

@@ -252,13 +252,13 @@ public sealed class ServerConfigurationTests : IDisposable
     [Theory]
     [InlineData("10.0.0.1:2379", "etcd:user")]
     [InlineData("https://etcd1:2379,http://etcd2:2379", "etcd:user")]
-    [InlineData("etcd1:2379", "etcd:authority")]
+    [InlineData("etcd1:2379", "etcd:ca")]
     public void Credentials_for_a_remote_etcd_require_TLS_or_an_explicit_setting(string servers, string credential)
     {
         (string, string)[] values =
         [
             ("member", "1"),
-            ("order", "etcd"),
+            ("backend", "etcd"),
             ("etcd:servers", servers),
             (credential, "a:secret"),
         ];
@@ -278,7 +278,7 @@ public sealed class ServerConfigurationTests : IDisposable
         (string, string)[] values =
         [
             ("member", "1"),
-            ("order", "etcd"),
+            ("backend", "etcd"),
             ("etcd:servers", servers),
             ("etcd:user", "a:b"),
         ];

@@ -1,6 +1,5 @@
 using Ordo.Raft;
 using Ordo.Replication;
-using Ordo.Server.Runtime;
 using Ordo.Storage;
 
 namespace Ordo.Server.Tests.Runtime;

@@ -1,6 +1,5 @@
 using System.Threading.Channels;
 using Ordo.Replication;
-using Ordo.Server.Runtime;
 
 namespace Ordo.Server.Tests.Runtime;
 

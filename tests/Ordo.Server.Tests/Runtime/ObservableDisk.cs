@@ -1,4 +1,3 @@
-using Ordo.Server.Runtime;
 using Ordo.Storage;
 
 namespace Ordo.Server.Tests.Runtime;

@@ -1,6 +1,5 @@
 using System.Threading.Channels;
 using Microsoft.Extensions.Logging;
-using Ordo.Server.Runtime;
 
 namespace Ordo.Server.Tests.Runtime;
 

@@ -1,7 +1,6 @@
 using Ordo.Primitives;
 using Ordo.Raft;
 using Ordo.Replication;
-using Ordo.Server.Runtime;
 using Ordo.StateMachine;
 using Ordo.Storage;
 

@@ -20,7 +20,7 @@ public sealed class OrdoFaultsTests : IAsyncLifetime
     {
         _ordo.Faults.FailAsUnavailable(2);
         Assert.Equal(2, _ordo.Faults.PendingCount);
-        Assert.IsNotType<OrdoRejectedException>(await Assert.ThrowsAsync<OrdoUnavailableException>(NextAsync));
+        await Assert.ThrowsAsync<OrdoUnavailableException>(NextAsync);
         await Assert.ThrowsAsync<OrdoUnavailableException>(() =>
             Orders.CreateAsync(start: 7, cancellationToken: Cancellation)
         );

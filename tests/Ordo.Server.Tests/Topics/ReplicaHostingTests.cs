@@ -85,7 +85,7 @@ public sealed class ReplicaHostingTests
         var failure = await Assert.ThrowsAsync<ArgumentException>(() =>
             programs.StartAsync(configureServices: services => services.AddReplica<StateWithCallback>("callback"))
         );
-        Assert.Contains("WithCallback.OnChange", failure.Message, StringComparison.Ordinal);
+        Assert.Contains("StateWithCallback.OnChange", failure.Message, StringComparison.Ordinal);
     }
 
     private static Task<HealthReport> CheckHealthAsync(IHost host) =>

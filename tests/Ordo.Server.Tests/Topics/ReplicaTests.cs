@@ -212,7 +212,7 @@ public sealed class ReplicaTests(ClientsFixture clients) : IClassFixture<Clients
         var exception = await Assert.ThrowsAsync<OrdoRejectedException>(() =>
             topic.JoinAsync<CounterState>(cancellationToken: Cancellation)
         );
-        Assert.Contains("OnlyCovered", exception.Message, StringComparison.Ordinal);
+        Assert.Contains("RequireCheckpoint", exception.Message, StringComparison.Ordinal);
     }
 
     private sealed record IncrementCommand(string Name, int By);

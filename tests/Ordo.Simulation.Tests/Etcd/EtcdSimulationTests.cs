@@ -12,9 +12,9 @@ public sealed class EtcdSimulationTests
     private static readonly FaultTheme Theme = new(
         "etcd",
         "member killed",
-        "member without power",
-        "all without power",
-        "power lost within disk work",
+        "member power loss",
+        "all power loss",
+        "power loss during disk I/O",
         "graceful stop",
         "member paused",
         "clock drift",
@@ -36,7 +36,7 @@ public sealed class EtcdSimulationTests
         var (trimmed, overwritten) = (0L, 0L);
         for (var seed = firstSeed; seed < firstSeed + (ulong)count; seed++)
         {
-            var profile = SimulationProfile.CreateRandom(new SeededRandom(seed), "anything") with
+            var profile = SimulationProfile.CreateRandom(new SeededRandom(seed), "all") with
             {
                 Theme = Theme,
                 BootstrapsByHandshake = false,

@@ -174,7 +174,7 @@ internal sealed class SimulatedEtcd
             if (!_leader.MatchesLastBatch(_etcd._puts.Find(put => put.CreateRevision >= _leader.LastRevision)))
             {
                 throw new InvariantViolationException(
-                    "EtcdIsWhole",
+                    "EtcdLogIntegrity",
                     $"M{_process.Id} does not find what it had last, at revision {_leader.LastRevision}"
                 );
             }

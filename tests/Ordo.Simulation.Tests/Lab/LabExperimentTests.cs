@@ -22,7 +22,7 @@ public sealed class LabExperimentTests
         "full",
         "lie",
         "clock",
-        "mend",
+        "repair",
     ];
     private static readonly string[] LinkFaultNames = ["cut", "mute", "join"];
     private static readonly string[] ClusterFaultNames = ["storm", "calm", "heal"];
@@ -121,7 +121,7 @@ public sealed class LabExperimentTests
         experiment.Inject("heal");
         foreach (var host in experiment.World.Hosts)
         {
-            experiment.Inject($"mend-{host.Id}");
+            experiment.Inject($"repair-{host.Id}");
             experiment.Inject($"thaw-{host.Id}");
             experiment.Inject($"start-{host.Id}");
         }

@@ -33,18 +33,19 @@ public sealed class TourTests
         {
             experiment.RunUntil(FromSeconds(step.GetProperty("at").GetDouble()));
             Assert.True(
-                step.TryGetProperty("lamp", out _)
+                step.TryGetProperty("invariant", out _)
                     || step.GetProperty("roles").GetString()
                         == string.Join(' ', experiment.World.Hosts.Select(FormatRole)),
                 $"{step}: {string.Join(' ', experiment.World.Hosts.Select(FormatRole))}"
             );
             Assert.True(
-                !step.TryGetProperty("right", out var correctIndex)
+                !step.TryGetProperty("correctIndex", out var correctIndex)
                     || correctIndex.GetInt32() < step.GetProperty("answers").GetArrayLength()
             );
         }
 
-        Assert.Null(experiment.Violation); // A promise that a machine breaks on purpose is broken by its defect alone.
+        // No bug is injected here, so even the tours of injected bugs must not violate an invariant.
+        Assert.Null(experiment.Violation);
     }
 
     [Fact]

@@ -9,20 +9,20 @@ import socket
 import sys
 
 DELIMITER = b" | "
-TRIES = 60  # The published clients try five times; here a machine may have other things to do for some seconds.
-ACK_SECONDS = 0.5
+MAX_ATTEMPTS = 60  # The published clients try five times; here a machine may have other things to do for some seconds.
+ACK_TIMEOUT_SECONDS = 0.5
 
 
 def exchange(sock, server, message, expected):
     """Sends a message until its acknowledgement comes; gives the fields behind the number. Acknowledgements of what was repeated before may come late."""
-    for _ in range(TRIES):
+    for _ in range(MAX_ATTEMPTS):
         sock.sendto(message, server)
         try:
             while True:
-                answer, address = sock.recvfrom(65536)
-                fields = answer.split(DELIMITER)
+                response, address = sock.recvfrom(65536)
+                fields = response.split(DELIMITER)
                 if address != server or fields[0] != b"a" or int(fields[1]) > expected:
-                    raise SystemExit("an unexpected answer: %r" % answer)
+                    raise SystemExit("an unexpected answer: %r" % response)
                 if int(fields[1]) == expected:
                     return fields[2:]
         except socket.timeout:
@@ -36,15 +36,15 @@ def client(address, path, name):
     with open(path, "rb") as file:
         content = file.read()
     sock = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
-    sock.settimeout(ACK_SECONDS)
+    sock.settimeout(ACK_TIMEOUT_SECONDS)
     start = DELIMITER.join([b"s", b"0", name.encode(), str(len(content)).encode()])
     buffer_size = int(exchange(sock, server, start, 1)[0])
     number = 1
     while content:
         header = b"d | %d | " % number
-        room = buffer_size - len(header)
-        exchange(sock, server, header + content[:room], number + 1)
-        content = content[room:]
+        payload_size = buffer_size - len(header)
+        exchange(sock, server, header + content[:payload_size], number + 1)
+        content = content[payload_size:]
         number += 1
     print("sent", flush=True)
 
@@ -64,19 +64,19 @@ def server(port, directory):
         if kind == b"s":
             name, size = rest.rsplit(DELIMITER, 1)
             sessions[address] = [number + 1, int(size), name.decode(), b""]
-            answer = b"a | %d | 1024" % (number + 1)
+            response = b"a | %d | 1024" % (number + 1)
         else:
             session = sessions[address]
             if number == session[0]:
                 session[0] += 1
                 session[3] += rest
-            answer = b"a | %d" % session[0]
+            response = b"a | %d" % session[0]
         _, size, name, content = sessions[address]
         if len(content) == size:
             with open(os.path.join(directory, name), "wb") as file:
                 file.write(content)
             print("stored", flush=True)
-        sock.sendto(answer, address)
+        sock.sendto(response, address)
 
 
 {"client": client, "server": server}[sys.argv[1]](*sys.argv[2:])

@@ -302,7 +302,7 @@ public sealed class TransferCommandTests : IDisposable
         Assert.Contains(output, line => line.Contains("\"name\":\"large\",\"error\":", StringComparison.Ordinal));
         Assert.Contains("99", Assert.Single(errors), StringComparison.Ordinal);
         await receiver.WaitForOutputLineAsync(line =>
-            line.Contains("\"event\":\"refused\",\"name\":\"large\"", StringComparison.Ordinal)
+            line.Contains("\"event\":\"rejected\",\"name\":\"large\"", StringComparison.Ordinal)
         );
 
         await using var senderWithoutReceiver = TransferProcess.Start(

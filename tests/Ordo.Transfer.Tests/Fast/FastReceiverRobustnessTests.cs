@@ -278,13 +278,13 @@ public sealed class FastReceiverRobustnessTests : IDisposable
         Assert.Equal(
             ["here", "there"],
             Directory
-                .EnumerateFileSystemEntries(System.IO.Path.GetDirectoryName(_directories.Destination)!)
-                .Select(System.IO.Path.GetFileName)
+                .EnumerateFileSystemEntries(Path.GetDirectoryName(_directories.Destination)!)
+                .Select(Path.GetFileName)
                 .Order(StringComparer.Ordinal)
         );
         foreach (var path in Directory.EnumerateFiles(_directories.Destination, "*", SearchOption.AllDirectories))
         {
-            var name = System.IO.Path.GetRelativePath(_directories.Destination, path);
+            var name = Path.GetRelativePath(_directories.Destination, path);
             Assert.True(
                 name.EndsWith(".ordo-part", StringComparison.Ordinal)
                     ? new FileInfo(path).Length < FileOffer.MinResumableSize * 2

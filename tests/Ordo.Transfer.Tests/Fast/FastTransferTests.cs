@@ -109,10 +109,7 @@ public sealed class FastTransferTests
         );
         Assert.Contains("refuses", results.GetError(0), StringComparison.Ordinal);
         directories.AssertSameContent("file", "good");
-        Assert.Equal(
-            ["good"],
-            Directory.GetFileSystemEntries(directories.Destination).Select(System.IO.Path.GetFileName)
-        );
+        Assert.Equal(["good"], Directory.GetFileSystemEntries(directories.Destination).Select(Path.GetFileName));
     }
 
     [Fact]
@@ -161,10 +158,7 @@ public sealed class FastTransferTests
         second.Run();
         directories.AssertSameContent("file", "file");
         Assert.InRange(second.Statistics.DeliveredBytes, 1, 23_000_000);
-        Assert.Equal(
-            ["file"],
-            Directory.GetFileSystemEntries(directories.Destination).Select(System.IO.Path.GetFileName)
-        );
+        Assert.Equal(["file"], Directory.GetFileSystemEntries(directories.Destination).Select(Path.GetFileName));
     }
 
     [Theory]

@@ -44,7 +44,7 @@ public sealed class NetworkOutageTests : IDisposable
             _items.Select(item => item.Name).Order(StringComparer.Ordinal),
             Directory
                 .GetFileSystemEntries(_directories.Destination)
-                .Select(path => System.IO.Path.GetFileName(path))
+                .Select(path => Path.GetFileName(path))
                 .Order(StringComparer.Ordinal)
         );
         Assert.All(_items.Index(), item =>

@@ -53,7 +53,7 @@ public sealed class ReliableStreamTests(ITestOutputHelper output)
             stream.Step(now);
         }
 
-        output.WriteLine($"{now} in {steps} turns");
+        output.WriteLine($"{now} in {steps} steps");
         Assert.True(stream.HasReceivedAllBytes);
         Assert.InRange(now.Microseconds, 0, 12_000_000);
     }
@@ -80,7 +80,7 @@ public sealed class ReliableStreamTests(ITestOutputHelper output)
         var stream = new StreamSimulation(100_000_000, path, (ulong)seed);
         var elapsed = stream.Run(default, SimulationTimeout) - default(Instant);
         output.WriteLine(
-            $"{elapsed.TotalMilliseconds} ms, {stream.StepCount} turns, {stream.Sender.RetransmittedBytes} sent again"
+            $"{elapsed.TotalMilliseconds} ms, {stream.StepCount} steps, {stream.Sender.RetransmittedBytes} sent again"
         );
         Assert.True(stream.HasReceivedAllBytes);
         Assert.InRange(elapsed.TotalMilliseconds, 50, 300);
@@ -130,7 +130,7 @@ public sealed class ReliableStreamTests(ITestOutputHelper output)
         Assert.Equal(5_000_000, stream.Sender.ContiguousOffset);
         stream.Sender.SetWriteOffset(stream.Size);
         now = stream.Run(now, TimeSpan.FromSeconds(10));
-        output.WriteLine($"{now}, {stream.StepCount} turns, {stream.Sender.PacketsSent} packets");
+        output.WriteLine($"{now}, {stream.StepCount} steps, {stream.Sender.PacketsSent} packets");
         Assert.True(stream.HasReceivedAllBytes);
         Assert.InRange(stream.StepCount, 1, 500_000);
     }
@@ -188,7 +188,7 @@ public sealed class ReliableStreamTests(ITestOutputHelper output)
             .ToList();
         var fairnessIndex = shares.Sum() * shares.Sum() / (shares.Count * shares.Sum(share => share * share));
         output.WriteLine(
-            $"parts {string.Join(", ", shares.Select(share => $"{share:0.00}"))}, Jain's index {fairnessIndex:0.000}"
+            $"shares {string.Join(", ", shares.Select(share => $"{share:0.00}"))}, Jain's index {fairnessIndex:0.000}"
         );
         Assert.InRange(fairnessIndex, 0.85, 1);
         Assert.InRange(shares.Sum(), 0.8, 1);

@@ -36,10 +36,10 @@ internal sealed class SpoofingProxy : IDisposable
     /// <summary>A datagram of any kind that bears no seal.</summary>
     public static byte[] CreateDatagram(DatagramKind kind, ulong sessionId, params ReadOnlySpan<byte> body)
     {
-        var datagram = new byte[Core.Wire.DatagramHeader.Size + body.Length];
+        var datagram = new byte[DatagramHeader.Size + body.Length];
         new DatagramHeader(kind, sessionId, PacketNumber: 0).Write(datagram);
-        body.CopyTo(datagram.AsSpan(Core.Wire.DatagramHeader.Size));
-        Core.Wire.DatagramHeader.WriteCrc(datagram);
+        body.CopyTo(datagram.AsSpan(DatagramHeader.Size));
+        DatagramHeader.WriteCrc(datagram);
         return datagram;
     }
 
@@ -61,10 +61,7 @@ internal sealed class SpoofingProxy : IDisposable
             for (var i = 0; i < senderDatagramCount; i++)
             {
                 var datagram = _senderSide.GetReceivedDatagram(i, out _sender).ToArray();
-                if (
-                    Core.Wire.DatagramHeader.TryRead(datagram, out var header)
-                    && _forgeResponse(header, datagram) is { } forged
-                )
+                if (DatagramHeader.TryRead(datagram, out var header) && _forgeResponse(header, datagram) is { } forged)
                 {
                     forged.CopyTo(_senderSide.GetSendBuffer(forged.Length, _sender));
                 }

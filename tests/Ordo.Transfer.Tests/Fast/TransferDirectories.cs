@@ -15,24 +15,24 @@ internal sealed class TransferDirectories : IDisposable
         Directory.CreateDirectory(Destination);
     }
 
-    public string Source => System.IO.Path.Combine(_root, "here");
+    public string Source => Path.Combine(_root, "here");
 
-    public string Destination => System.IO.Path.Combine(_root, "there");
+    public string Destination => Path.Combine(_root, "there");
 
     /// <summary>Writes a file of random bytes to send.</summary>
     public string CreateRandomFile(string name, int size)
     {
-        var path = System.IO.Path.Combine(Source, name);
-        Directory.CreateDirectory(System.IO.Path.GetDirectoryName(path)!);
+        var path = Path.Combine(Source, name);
+        Directory.CreateDirectory(Path.GetDirectoryName(path)!);
         File.WriteAllBytes(path, RandomNumberGenerator.GetBytes(size));
         return path;
     }
 
-    public string GetDestinationPath(string name) => System.IO.Path.Combine(Destination, name);
+    public string GetDestinationPath(string name) => Path.Combine(Destination, name);
 
     public void AssertSameContent(string sourceName, string destinationName) =>
         Assert.Equal(
-            ComputeDigest(System.IO.Path.Combine(Source, sourceName)),
+            ComputeDigest(Path.Combine(Source, sourceName)),
             ComputeDigest(GetDestinationPath(destinationName))
         );
 

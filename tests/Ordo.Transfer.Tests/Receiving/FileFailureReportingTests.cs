@@ -21,7 +21,7 @@ public sealed class FileFailureReportingTests : IDisposable
             _directories.Destination,
             inboxOptions: new InboxOptions(_directories.Destination) { MaxFileSize = 10 }
         );
-        Fast.FastSenderHarness.Run(receiver.LocalEndPoint, CreateItem("a", 10), CreateItem("large", 11));
+        FastSenderHarness.Run(receiver.LocalEndPoint, CreateItem("a", 10), CreateItem("large", 11));
         Assert.Equal([(FileFailureKind.Rejected, "large")], receiver.FailedFiles);
         Assert.Equal(["a"], receiver.StoredNames);
     }
@@ -37,7 +37,7 @@ public sealed class FileFailureReportingTests : IDisposable
             }
         );
         using (
-            var sender = new Fast.FastSenderHarness(
+            var sender = new FastSenderHarness(
                 throttledRelay.LocalEndPoint,
                 [CreateItem("a", 20_000_000), CreateItem("b", 10)],
                 stopAtThreshold: true

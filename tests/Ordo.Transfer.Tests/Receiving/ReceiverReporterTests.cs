@@ -73,9 +73,12 @@ public sealed class ReceiverReporterTests
             new ClassicStartMessage(0, "b", 5, SupportsFastMode: false),
             3
         );
-        Assert.Equal(["refused", "failed", "damaged", "dropped", "dropped"], _output.Select(GetEventName));
         Assert.Equal(
-            $$"""{"event":"refused","name":"a","size":5,"from":"{{ClientAddress}}:5000","reason":"so it is"}""",
+            ["rejected", "failed", "digest-mismatch", "interrupted", "interrupted"],
+            _output.Select(GetEventName)
+        );
+        Assert.Equal(
+            $$"""{"event":"rejected","name":"a","size":5,"from":"{{ClientAddress}}:5000","reason":"so it is"}""",
             _output[0]
         );
         Assert.Equal(3, _errors.Count); // Of senders that have gone the session tells.
@@ -84,7 +87,7 @@ public sealed class ReceiverReporterTests
     [Fact]
     public void Drop_notice_states_the_number_of_dropped_lines()
     {
-        Assert.Equal("""{"event":"lost","lines":7}""", JsonReceiverReporter.FormatDropNotice(7));
+        Assert.Equal("""{"event":"lines-dropped","lines":7}""", JsonReceiverReporter.FormatDropNotice(7));
         Assert.Contains("7 lines", TextReceiverReporter.FormatDropNotice(7), StringComparison.Ordinal);
     }
 

@@ -31,7 +31,7 @@ public sealed class SessionLimitTests : IDisposable
                 BytesPerSecond = 1_000_000,
             }
         );
-        using var sender = new Fast.FastSenderHarness(
+        using var sender = new FastSenderHarness(
             throttledRelay.LocalEndPoint,
             [new SendItem(_directories.CreateRandomFile("a", 20_000_000), "a")]
         );

@@ -157,7 +157,7 @@ public sealed class FileSenderTests : IDisposable
     }
 
     private string FormatStoredLine(string name) =>
-        $"'{System.IO.Path.Combine(_directories.Source, name)}' is stored as '{name}'.";
+        $"'{Path.Combine(_directories.Source, name)}' is stored as '{name}'.";
 
     private string[] GetOutputLines() =>
         _output.ToString().Split(Environment.NewLine, StringSplitOptions.RemoveEmptyEntries);

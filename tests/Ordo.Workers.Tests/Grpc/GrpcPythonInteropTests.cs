@@ -40,16 +40,16 @@ public sealed class GrpcPythonInteropTests
             ],
             GetStrings(results, "primes")
         );
-        Assert.Equal(["2 is prime", "9 is not prime", "11 is prime"], GetStrings(results, "in_turn"));
+        Assert.Equal(["2 is prime", "9 is not prime", "11 is prime"], GetStrings(results, "interleaved"));
         Assert.Equal(["0 is not prime", "CANCELLED"], GetStrings(results, "cancelled"));
-        Assert.Equal("cba", results.GetProperty("again").GetString());
+        Assert.Equal("cba", results.GetProperty("after_cancel").GetString());
     }
 
     [Fact]
     public async Task Python_client_can_call_the_combined_service()
     {
         await using var server = await GrpcServerFixture.StartAsync();
-        var results = await RunPeerAsync("facade", server.Address);
+        var results = await RunPeerAsync("combined", server.Address);
         Assert.Equal("dlröw olleh", results.GetProperty("reversed").GetString());
         Assert.Equal(["a", "b", "", "c"], GetStrings(results, "parts"));
         Assert.Equal(4, results.GetProperty("count").GetInt32());
@@ -58,14 +58,14 @@ public sealed class GrpcPythonInteropTests
             "[[2,true],[10,false],[5555,false],[14567,false],[1,false],[0,false],[-7,false],[2147483647,true]]",
             GetCompactJson(results, "primes")
         );
-        Assert.Equal("[[2,true],[9,false],[11,true]]", GetCompactJson(results, "in_turn"));
+        Assert.Equal("[[2,true],[9,false],[11,true]]", GetCompactJson(results, "interleaved"));
     }
 
     [Fact]
     public async Task Server_shutdown_ends_open_streams_as_unavailable()
     {
         await using var server = await GrpcServerFixture.StartAsync();
-        await using var peer = StartPeer("ended", server.Address);
+        await using var peer = StartPeer("shutdown", server.Address);
         await peer.WaitForOutputLineAsync(line => line.Contains("3 is prime", StringComparison.Ordinal));
         var unavailableLine = peer.WaitForOutputLineAsync(line =>
             line.Contains("UNAVAILABLE", StringComparison.Ordinal)
@@ -133,7 +133,7 @@ public sealed class GrpcPythonInteropTests
     private static async Task<TestProcess> StartServerAsync(HostAndPort address)
     {
         var server = StartPeer("server", address);
-        await server.WaitForOutputLineAsync(line => line.Contains("listens", StringComparison.Ordinal));
+        await server.WaitForOutputLineAsync(line => line.Contains("listening", StringComparison.Ordinal));
         return server;
     }
 

@@ -9,10 +9,10 @@ from concurrent import futures
 import grpc
 from grpc_tools import protoc
 
-LIMIT_S = 30
+TIMEOUT_SECONDS = 30
 
 
-def generate(name, folder):
+def generate_stubs(name, folder):
     """Stubs of a proto file that stands beside this program."""
     here = os.path.dirname(os.path.abspath(__file__))
     module = name.removesuffix(".proto")
@@ -23,87 +23,87 @@ def generate(name, folder):
 
 
 with tempfile.TemporaryDirectory(prefix="ordo-work-stubs-") as stubs:
-    pb, services = generate("text.proto", stubs)
-    fpb, facades = generate("facade.proto", stubs)
+    pb, services = generate_stubs("text.proto", stubs)
+    combined_pb, combined_services = generate_stubs("combined.proto", stubs)
 
 
-def say(**seen):
-    print(json.dumps(seen), flush=True)
+def print_json(**results):
+    print(json.dumps(results), flush=True)
 
 
 def status_of(call):
     try:
         call()
         return "OK"
-    except grpc.RpcError as failure:
-        return failure.code().name
+    except grpc.RpcError as error:
+        return error.code().name
 
 
-def in_turn(stub, request, numbers):
+def interleaved(stub, request, numbers):
     """Asks for each number only when the one before is answered."""
-    answered = futures.Future()
-    waits = [answered]
+    first_response = futures.Future()
+    pending = [first_response]
 
-    def asking():
+    def requests():
         for i, number in enumerate(numbers):
             if i > 0:
-                waits[-1].result(LIMIT_S)
-                waits.append(futures.Future())
+                pending[-1].result(TIMEOUT_SECONDS)
+                pending.append(futures.Future())
             yield request(number)
 
-    for answer in stub(asking(), timeout=LIMIT_S):
-        waits[-1].set_result(None)
-        yield answer
+    for response in stub(requests(), timeout=TIMEOUT_SECONDS):
+        pending[-1].set_result(None)
+        yield response
 
 
 def run_client(address):
     channel = grpc.insecure_channel(address)
     reverse, split, isprime = services.ReverseStub(channel), services.SplitStub(channel), services.IsprimeStub(channel)
-    cut = lambda text, delim: split.split(pb.split_input(text=text, delim=delim), timeout=LIMIT_S)
+    split_text = lambda text, delim: split.split(pb.split_input(text=text, delim=delim), timeout=TIMEOUT_SECONDS)
     number = lambda n: pb.isprime_input(num=n)
-    endless = isprime.isprime((number(n) for n in iter(int, 1)), timeout=LIMIT_S)
+    endless = isprime.isprime((number(n) for n in iter(int, 1)), timeout=TIMEOUT_SECONDS)
     first = next(endless).text
     endless.cancel()
-    say(
-        reversed=[reverse.reverse(pb.reverse_input(text=text), timeout=LIMIT_S).message for text in ("hello wörld", "a\U0001d11eb", "")],
-        parts=[list(cut(text, " ").text) for text in ("a b  c", "", " ")],
-        counts=[cut(text, " ").n for text in ("a b  c", "", " ")],
-        no_delimiter=status_of(lambda: cut("a b", "")),
-        primes=[answer.text for answer in isprime.isprime(iter(map(number, (2, 10, 5555, 14567, 1, 0, -7, 2147483647))), timeout=LIMIT_S)],
-        in_turn=[answer.text for answer in in_turn(isprime.isprime, number, (2, 9, 11))],
+    print_json(
+        reversed=[reverse.reverse(pb.reverse_input(text=text), timeout=TIMEOUT_SECONDS).message for text in ("hello wörld", "a\U0001d11eb", "")],
+        parts=[list(split_text(text, " ").text) for text in ("a b  c", "", " ")],
+        counts=[split_text(text, " ").n for text in ("a b  c", "", " ")],
+        no_delimiter=status_of(lambda: split_text("a b", "")),
+        primes=[response.text for response in isprime.isprime(iter(map(number, (2, 10, 5555, 14567, 1, 0, -7, 2147483647))), timeout=TIMEOUT_SECONDS)],
+        interleaved=[response.text for response in interleaved(isprime.isprime, number, (2, 9, 11))],
         cancelled=[first, endless.code().name],
-        again=reverse.reverse(pb.reverse_input(text="abc"), timeout=LIMIT_S).message,
+        after_cancel=reverse.reverse(pb.reverse_input(text="abc"), timeout=TIMEOUT_SECONDS).message,
     )
 
 
-def run_facade(address):
-    stub = facades.ServiceStub(grpc.insecure_channel(address))
-    cut = lambda text, delimiter: stub.split(fpb.TextSplit(text=text, delimiter=delimiter), timeout=LIMIT_S)
-    parts = cut("a b  c", " ")
-    answers = lambda stream: [[answer.number, answer.isprime] for answer in stream]
-    number = lambda n: fpb.Number(number=n)
-    say(
-        reversed=stub.reverse(fpb.Text(text="hello wörld"), timeout=LIMIT_S).text,
+def run_combined(address):
+    stub = combined_services.ServiceStub(grpc.insecure_channel(address))
+    split_text = lambda text, delimiter: stub.split(combined_pb.TextSplit(text=text, delimiter=delimiter), timeout=TIMEOUT_SECONDS)
+    parts = split_text("a b  c", " ")
+    to_pairs = lambda stream: [[response.number, response.isprime] for response in stream]
+    number = lambda n: combined_pb.Number(number=n)
+    print_json(
+        reversed=stub.reverse(combined_pb.Text(text="hello wörld"), timeout=TIMEOUT_SECONDS).text,
         parts=list(parts.parts),
         count=parts.num_parts,
-        no_delimiter=status_of(lambda: cut("a b", "")),
-        primes=answers(stub.isprime(iter(map(number, (2, 10, 5555, 14567, 1, 0, -7, 2147483647))), timeout=LIMIT_S)),
-        in_turn=answers(in_turn(stub.isprime, number, (2, 9, 11))),
+        no_delimiter=status_of(lambda: split_text("a b", "")),
+        primes=to_pairs(stub.isprime(iter(map(number, (2, 10, 5555, 14567, 1, 0, -7, 2147483647))), timeout=TIMEOUT_SECONDS)),
+        interleaved=to_pairs(interleaved(stub.isprime, number, (2, 9, 11))),
     )
 
 
-def run_ended(address):
+def run_shutdown(address):
     """Leaves a stream open until the server ends it."""
-    ended = futures.Future()
+    finished = futures.Future()
 
-    def asking():
+    def requests():
         yield pb.isprime_input(num=3)
-        ended.result(LIMIT_S)
+        finished.result(TIMEOUT_SECONDS)
 
-    stream = services.IsprimeStub(grpc.insecure_channel(address)).isprime(asking(), timeout=LIMIT_S)
-    say(answer=next(stream).text)
-    say(status=status_of(lambda: next(stream)))
-    ended.set_result(None)
+    stream = services.IsprimeStub(grpc.insecure_channel(address)).isprime(requests(), timeout=TIMEOUT_SECONDS)
+    print_json(response=next(stream).text)
+    print_json(status=status_of(lambda: next(stream)))
+    finished.set_result(None)
 
 
 class Reverse(services.ReverseServicer):
@@ -133,8 +133,8 @@ def run_server(address):
     server.add_insecure_port(address)
     server.start()
     signal.signal(signal.SIGTERM, lambda *_: server.stop(None))
-    say(listens=address)
+    print_json(listening=address)
     server.wait_for_termination()
 
 
-{"client": run_client, "facade": run_facade, "ended": run_ended, "server": run_server}[sys.argv[1]](*sys.argv[2:])
+{"client": run_client, "combined": run_combined, "shutdown": run_shutdown, "server": run_server}[sys.argv[1]](*sys.argv[2:])

@@ -28,7 +28,7 @@ public sealed class PrimeClientTests
     [InlineData("plain")]
     [InlineData("full")]
     [InlineData("bytewise")]
-    [InlineData("lines")]
+    [InlineData("newline")]
     [Tier(TestTier.Integration)]
     public async Task Default_numbers_print_the_expected_results(string serverMode)
     {
@@ -38,7 +38,7 @@ public sealed class PrimeClientTests
     }
 
     [Theory]
-    [InlineData("leaves", 2)]
+    [InlineData("closes", 2)]
     [InlineData("resets", 2)]
     [Tier(TestTier.Integration)]
     public async Task Reports_a_server_that_fails_midway_as_unavailable(string serverMode, int responseCount)
@@ -59,7 +59,7 @@ public sealed class PrimeClientTests
     [Tier(TestTier.Integration)]
     public async Task Prints_unrecognized_responses()
     {
-        var (isComplete, lines, _) = await RunAgainstPythonServerAsync("nonsense");
+        var (isComplete, lines, _) = await RunAgainstPythonServerAsync("unexpected");
         Assert.True(isComplete);
         Assert.Equal(
             [.. PrimeClient.DefaultNumbers.Select(number => $"{number} it is a number"), "Completed"],

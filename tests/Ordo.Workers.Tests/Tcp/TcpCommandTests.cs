@@ -56,7 +56,7 @@ public sealed class TcpCommandTests
         await server.WaitForErrorLineAsync(line => line.Contains("listens", StringComparison.Ordinal));
         Assert.Equal(
             ["2 is prime", "10 is not prime", "-7 is not prime", "x invalid input", "9223372036854775783 is prime"],
-            await RunPythonClientAsync("ask", address.Port, "2", "10", "-7", "x", "9223372036854775783")
+            await RunPythonClientAsync("text", address.Port, "2", "10", "-7", "x", "9223372036854775783")
         );
 
         using var idle = new TcpClient(address.Host, address.Port);
@@ -113,7 +113,7 @@ public sealed class TcpCommandTests
         Assert.Equal([.. PrimeClientTests.ExpectedDefaultOutput, "Completed"], result.AssertSuccess().Skip(1));
         Assert.Equal(
             ["3 is prime", "1 is not prime", "0 is not prime", "9223372036854775807 is not prime"],
-            await RunPythonClientAsync("ask", address.Port, "3", "1", "0", "9223372036854775807")
+            await RunPythonClientAsync("text", address.Port, "3", "1", "0", "9223372036854775807")
         );
     }
 

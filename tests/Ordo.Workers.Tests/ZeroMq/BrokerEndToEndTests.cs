@@ -18,7 +18,7 @@ public sealed class BrokerEndToEndTests
         await broker.WaitForOutputLineAsync(line => line == "found keywords");
         await broker.WaitForOutputLineAsync(line => line == "10 is not prime");
 
-        var malformedClient = harness.StartPython("odd");
+        var malformedClient = harness.StartPython("malformed");
         Assert.Equal("reply ack", await malformedClient.WaitForOutputLineAsync(_ => true));
         Assert.Equal(0, await malformedClient.WaitForExitAsync());
         Assert.Equal(0, await broker.InterruptAsync());

@@ -81,7 +81,7 @@ internal sealed class ZmqProcessHarness : IAsyncDisposable
         role switch
         {
             "broker" or "server" => _ports,
-            "client" or "odd" => _ports[..2],
+            "client" or "malformed" => _ports[..2],
             _ => _ports[2..],
         };
 

@@ -20,19 +20,19 @@ internal sealed class ChurnFaultInjector(ChordSimulationWorld world, ChurnProfil
     public static IReadOnlyList<string> Kinds { get; } =
     [
         "join",
-        "join with an end at once",
+        "crash during join",
         "leave",
-        "leave of neighbours",
+        "adjacent hosts leave",
         "leave right after a join",
         "crash",
-        "crash of neighbours",
+        "adjacent hosts crash",
         "silent crash",
-        "restart at once",
+        "immediate restart",
         "pause",
         "long pause",
         "partition",
         "message lost",
-        "message late",
+        "message delayed",
     ];
 
     /// <summary>How often each kind happened.</summary>
@@ -79,7 +79,7 @@ internal sealed class ChurnFaultInjector(ChordSimulationWorld world, ChurnProfil
         if (!world.RunUntil(() => GetMemberHosts().Contains(newHost), JoinTimeout, TimeSpan.FromMilliseconds(1)))
         {
             throw new InvariantViolationException(
-                "Settles",
+                "Convergence",
                 $"{newHost.Address} has not joined after {JoinTimeout.TotalSeconds} s"
             );
         }
@@ -113,7 +113,7 @@ internal sealed class ChurnFaultInjector(ChordSimulationWorld world, ChurnProfil
                 LeaveAdjacentHosts(hosts, 1, "leave");
                 break;
             case 3:
-                LeaveAdjacentHosts(hosts, 2 + _random.Next(2), "leave of neighbours");
+                LeaveAdjacentHosts(hosts, 2 + _random.Next(2), "adjacent hosts leave");
                 break;
             case 4 or 5:
                 CrashAdjacentHosts(hosts);
@@ -147,7 +147,7 @@ internal sealed class ChurnFaultInjector(ChordSimulationWorld world, ChurnProfil
     public void CountNetworkFaults()
     {
         RecordFault("message lost", world.Network.Profile.LossChance > 0 ? world.Network.LostCount : 0);
-        RecordFault("message late", world.Network.DelayedCount);
+        RecordFault("message delayed", world.Network.DelayedCount);
     }
 
     private void JoinNewHost(List<SimulatedChordHost> hosts)
@@ -163,7 +163,7 @@ internal sealed class ChurnFaultInjector(ChordSimulationWorld world, ChurnProfil
         RecordFault("join");
         if (profile.Options.ReplicationFactor > 1 && _random.NextBool(0.2))
         {
-            RecordFault("join with an end at once");
+            RecordFault("crash during join");
             world.Events.ScheduleAfter(_random.NextInRange(TimeSpan.Zero, TimeSpan.FromMilliseconds(60)), () =>
                 Kill(host, _random.NextBool(0.5))
             );
@@ -236,9 +236,9 @@ internal sealed class ChurnFaultInjector(ChordSimulationWorld world, ChurnProfil
         foreach (var host in PickAdjacentHosts(hosts, count))
         {
             RecordFault(
-                restarts ? "restart at once"
+                restarts ? "immediate restart"
                 : !resetsConnections ? "silent crash"
-                : count > 1 ? "crash of neighbours"
+                : count > 1 ? "adjacent hosts crash"
                 : "crash"
             );
             var nodeIds = new List<SimulatedChordNode>(host.Nodes).ConvertAll(node => node.Self.Id);

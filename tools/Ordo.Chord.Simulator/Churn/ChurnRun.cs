@@ -91,10 +91,10 @@ internal sealed class ChurnRun
         catch (Exception exception)
 #pragma warning restore CA1031
         {
-            run.Violation = new InvariantViolationException("NodesStand", exception.ToString(), exception);
+            run.Violation = new InvariantViolationException("NoUnhandledException", exception.ToString(), exception);
         }
 
-        trace?.WriteLine(run.Violation?.Message ?? "every promise was kept");
+        trace?.WriteLine(run.Violation?.Message ?? "all invariants held");
         return run;
     }
 
@@ -159,7 +159,10 @@ internal sealed class ChurnRun
         );
         if (!isConverged)
         {
-            throw new InvariantViolationException("Settles", $"not after {ConvergenceTimeout.TotalSeconds} s: {error}");
+            throw new InvariantViolationException(
+                "Convergence",
+                $"not after {ConvergenceTimeout.TotalSeconds} s: {error}"
+            );
         }
 
         if (checkers.Length == 0)
@@ -226,14 +229,14 @@ internal sealed class ChurnRun
                     finalTexts[key] = outcome.Text;
                     if (outcome.Kind is not (OutcomeKind.Success or OutcomeKind.NotFound))
                     {
-                        throw new InvariantViolationException("AnswersWhenSettled", $"'{key}': {outcome}");
+                        throw new InvariantViolationException("AvailableAfterConvergence", $"'{key}': {outcome}");
                     }
                 });
         }
 
         if (!_world.RunUntil(() => pendingCount == 0, TimeSpan.FromSeconds(20), PollInterval))
         {
-            throw new InvariantViolationException("AnswersWhenSettled", $"{pendingCount} reads have no end");
+            throw new InvariantViolationException("AvailableAfterConvergence", $"{pendingCount} reads have no end");
         }
 
         return finalTexts;

@@ -49,7 +49,7 @@ internal static class MassDepartureScenario
         if (!world.RunUntil(() => StopHostsThatHaveLeft(world, survivor), ConvergenceTimeout, PollInterval))
         {
             throw new InvariantViolationException(
-                "Settles",
+                "Convergence",
                 $"some nodes are still leaving after {ConvergenceTimeout.TotalSeconds} s"
             );
         }

@@ -135,7 +135,7 @@ internal sealed class SimulatedChordNode
         if (_ticksAtSameInstant > MaxTicksPerInstant)
         {
             throw new InvariantViolationException(
-                "TimePasses",
+                "NoTimerLivelock",
                 $"{Self.Address} wants to be called for ever at {_world.Now}"
             );
         }

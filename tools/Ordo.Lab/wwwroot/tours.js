@@ -1,67 +1,67 @@
 // Short stories of a run that was prepared: a seed and what is done to it. Each asks for a guess before its decisive step.
-import { readFaults } from './address.js';
+import { parseFaults } from './url-fragment.js';
 
 const $ = id => document.getElementById(id);
 
-const button = (text, act) => {
+const createButton = (text, onActivate) => {
   const element = document.createElement('button');
   element.type = 'button';
   element.textContent = text;
-  element.onclick = act;
+  element.onclick = onActivate;
   return element;
 };
 
-const paragraph = text => Object.assign(document.createElement('p'), { textContent: text });
+const createParagraph = text => Object.assign(document.createElement('p'), { textContent: text });
 
-// `begin` opens a world, given as in an address; `playTo` plays on to an instant and is done when that is reached. Gives what ends a tour.
-export async function offer(begin, playTo) {
+// `startRun` opens a world, given as in an address; `playTo` plays on to an instant and is done when that is reached. Gives what ends a tour.
+export async function initialize(startRun, playTo) {
   const tours = await (await fetch('tours.json')).json();
-  const choice = $('tours');
-  const broken = Object.assign(document.createElement('optgroup'), { label: 'Broken on purpose' });
-  tours.forEach((tour, index) => (tour.defect ? broken : choice).append(new Option(tour.name, index)));
-  choice.append(broken);
-  $('machine').onchange = () => { $('hint').textContent = tours.find(tour => tour.defect === $('machine').value)?.hint ?? ''; };
-  $('machine').append(...tours.filter(tour => tour.defect).map(tour => new Option(tour.name, tour.defect)));
-  choice.onchange = () => start(tours[choice.value]);
+  const select = $('tours');
+  const bugGroup = Object.assign(document.createElement('optgroup'), { label: 'Broken on purpose' });
+  tours.forEach((tour, index) => (tour.bug ? bugGroup : select).append(new Option(tour.name, index)));
+  select.append(bugGroup);
+  $('injected-bug').onchange = () => { $('hint').textContent = tours.find(tour => tour.bug === $('injected-bug').value)?.hint ?? ''; };
+  $('injected-bug').append(...tours.filter(tour => tour.bug).map(tour => new Option(tour.name, tour.bug)));
+  select.onchange = () => start(tours[select.value]);
 
-  let current = 0; // Of each tour that is left, nothing more is told.
+  let latestTourId = 0; // Of each tour that is left, nothing more is told.
 
   const show = (...content) => {
-    $('told').replaceChildren(...content);
-    $('told').querySelector('button')?.focus();
+    $('tour-content').replaceChildren(...content);
+    $('tour-content').querySelector('button')?.focus();
   };
 
   const leave = () => {
-    current++;
-    choice.value = '';
+    latestTourId++;
+    select.value = '';
     show();
   };
 
   async function start(tour) {
-    const mine = ++current;
+    const tourId = ++latestTourId;
     if (!tour) {
       leave();
       return;
     }
     const [first] = tour.steps;
-    show(paragraph('…'));
-    const isThere = await begin({ seed: tour.seed, members: tour.members, faults: readFaults(tour.do), defect: tour.defect ?? '', at: Math.round(Math.max(0.3, first.at - 0.3) * 1e3) * 1e3 });
-    if (mine !== current) { return; }
-    if (isThere) { await go(tour, 0); } else { leave(); }
+    show(createParagraph('…'));
+    const hasStarted = await startRun({ seed: tour.seed, members: tour.members, faults: parseFaults(tour.do), bug: tour.bug ?? '', at: Math.round(Math.max(0.3, first.at - 0.3) * 1e3) * 1e3 });
+    if (tourId !== latestTourId) { return; }
+    if (hasStarted) { await playStep(tour, 0); } else { leave(); }
   }
 
-  async function go(tour, index, guess) {
+  async function playStep(tour, index, guess) {
     const step = tour.steps[index];
-    const mine = current;
-    show(paragraph('Watch …'));
+    const tourId = latestTourId;
+    show(createParagraph('Watch …'));
     $('ring').scrollIntoView({ block: 'nearest' });
     await playTo(Math.round(step.at * 1e3) * 1e3);
-    if (mine !== current) { return; }
-    const verdict = guess === undefined ? [] : [Object.assign(paragraph(guess === step.right ? 'You were right.' : `Not quite. The answer was: “${step.answers[step.right]}”.`), { className: 'verdict' })];
+    if (tourId !== latestTourId) { return; }
+    const verdict = guess === undefined ? [] : [Object.assign(createParagraph(guess === step.correctIndex ? 'You were right.' : `Not quite. The answer was: “${step.answers[step.correctIndex]}”.`), { className: 'verdict' })];
     const next = tour.steps[index + 1];
-    show(...verdict, paragraph(step.says), ...(!next ? [button('Once more', () => start(tour))]
-      : next.asks ? [paragraph(next.asks), ...next.answers.map((answer, place) => button(answer, () => go(tour, index + 1, place)))]
-      : [button('Go on', () => go(tour, index + 1))]));
+    show(...verdict, createParagraph(step.text), ...(!next ? [createButton('Once more', () => start(tour))]
+      : next.question ? [createParagraph(next.question), ...next.answers.map((answer, answerIndex) => createButton(answer, () => playStep(tour, index + 1, answerIndex)))]
+      : [createButton('Go on', () => playStep(tour, index + 1))]));
   }
 
   return leave;

@@ -132,7 +132,7 @@ internal sealed class NumberUniquenessChecker
     {
         public static CounterKey ForPeriod(string name, string period)
         {
-            PeriodRule.TryParseDate(period, out var date);
+            _ = PeriodRule.TryParseDate(period, out var date);
             return new CounterKey(name, date);
         }
     }

@@ -1,9 +1,7 @@
 namespace Ordo.Simulation;
 
 /// <summary>A promise is broken: what a run ends with, and why the simulator exists.</summary>
-#pragma warning disable CA1710 // It is the outcome of a run and not a fault of the program: the checkers' word for it.
 public sealed class InvariantViolationException(string checker, string description, Exception? innerException = null)
-#pragma warning restore CA1710
     : Exception($"{checker}: {description}", innerException)
 {
     /// <summary>The checker that saw it.</summary>
@@ -25,7 +23,7 @@ public sealed class InvariantViolationException(string checker, string descripti
 #pragma warning restore CA1031
         {
             return exception as InvariantViolationException
-                ?? new InvariantViolationException("MembersStand", exception.Message, exception);
+                ?? new InvariantViolationException("NoUnexpectedStop", exception.Message, exception);
         }
     }
 }

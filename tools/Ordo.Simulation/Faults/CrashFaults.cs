@@ -10,16 +10,16 @@ internal static class CrashFaults
     public static IReadOnlyList<FaultKind> Kinds { get; } =
     [
         new("leader killed", context => Crash(context, context.Leader, losePower: false)),
-        new("leader without power", context => Crash(context, context.Leader, losePower: true)),
+        new("leader power loss", context => Crash(context, context.Leader, losePower: true)),
         new("member killed", context => Crash(context, context.RandomRunningHost, losePower: false)),
-        new("member without power", context => Crash(context, context.RandomRunningHost, losePower: true)),
-        new("all without power", LosePowerOnAllHosts),
-        new("power lost before a flush", LosePowerBeforeFlush),
-        new("power lost within disk work", LosePowerDuringDiskOperation),
-        new("crash after a snapshot came", CrashAfterSnapshotInstall),
+        new("member power loss", context => Crash(context, context.RandomRunningHost, losePower: true)),
+        new("all power loss", LosePowerOnAllHosts),
+        new("power loss before a flush", LosePowerBeforeFlush),
+        new("power loss during disk I/O", LosePowerDuringDiskOperation),
+        new("crash after snapshot install", CrashAfterSnapshotInstall),
         new("graceful stop", StopGracefully),
         new("directory emptied", MountEmptyDirectory),
-        new("old copy of a directory", RollBackDirectory),
+        new("directory rolled back", RollBackDirectory),
     ];
 
     private static Action? Crash(FaultContext context, SimulatedHost? host, bool losePower)

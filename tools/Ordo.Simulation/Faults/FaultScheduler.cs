@@ -17,7 +17,7 @@ internal sealed class FaultScheduler(SimulationWorld world)
         "leader paused",
         "graceful stop",
         "wall clock jump",
-        "leader without power",
+        "leader power loss",
     ];
 
     private static readonly TimeSpan FallbackWindow = TimeSpan.FromSeconds(18);
@@ -71,7 +71,7 @@ internal sealed class FaultScheduler(SimulationWorld world)
             );
         }
 
-        var crash = FaultKind.FromName(_random.NextBool(0.5) ? "leader killed" : "leader without power");
+        var crash = FaultKind.FromName(_random.NextBool(0.5) ? "leader killed" : "leader power loss");
         world.Events.ScheduleAt(from + _random.NextInRange(TimeSpan.Zero, (until - from) / 2), () =>
             InjectWithRetries(crash, int.MaxValue)
         );

@@ -9,14 +9,14 @@ internal sealed record FaultTheme(string Name, params IReadOnlyList<string> Kind
 {
     private static readonly FaultTheme[] Themes =
     [
-        new("anything"),
+        new("all"),
         new(
             "elections",
             "new leaders crash",
             "new leaders crash",
             "crash after a vote",
             "crash after a vote",
-            "leader without power",
+            "leader power loss",
             "bad network"
         )
         {
@@ -25,9 +25,9 @@ internal sealed record FaultTheme(string Name, params IReadOnlyList<string> Kind
         },
         new(
             "disks",
-            "power lost before a flush",
-            "power lost within disk work",
-            "all without power",
+            "power loss before a flush",
+            "power loss during disk I/O",
+            "all power loss",
             "failing flush",
             "failing write",
             "full disk",
@@ -36,27 +36,27 @@ internal sealed record FaultTheme(string Name, params IReadOnlyList<string> Kind
             "hanging disk of a new leader"
         ),
         new(
-            "stale leaders",
+            "stale-leaders",
             "leader paused",
             "leader cut off",
-            "leader unheard",
-            "leader deaf",
+            "leader outbound cut",
+            "leader inbound cut",
             "clock drift",
             "connections reset"
         ),
         new(
-            "laggards",
+            "lagging-followers",
             "partition",
             "leader cut off",
-            "leader unheard",
-            "leader without power",
-            "member without power",
+            "leader outbound cut",
+            "leader power loss",
+            "member power loss",
             "member paused",
             "slow disk",
             "full disk",
             "full disk",
-            "crash after a snapshot came",
-            "crash after a snapshot came"
+            "crash after snapshot install",
+            "crash after snapshot install"
         )
         {
             StressesSnapshots = true,
@@ -65,12 +65,12 @@ internal sealed record FaultTheme(string Name, params IReadOnlyList<string> Kind
             "restarts",
             "leader killed",
             "member killed",
-            "all without power",
+            "all power loss",
             "graceful stop",
             "directory emptied",
-            "old copy of a directory",
-            "old copy of a directory",
-            "power lost within disk work"
+            "directory rolled back",
+            "directory rolled back",
+            "power loss during disk I/O"
         ),
     ];
 

@@ -15,7 +15,7 @@ internal sealed class MembershipFaults(SimulationWorld world)
     public static IReadOnlyList<FaultKind> Kinds { get; } =
     [
         new("disk replaced", context => Inject(context, ReplaceDisk)),
-        new("lost disk found again", context => Inject(context, RemountReplacedDisk)),
+        new("replaced disk remounted", context => Inject(context, RemountReplacedDisk)),
         new("member removed and added", context => Inject(context, RemoveAndReAdd)),
         new("bit rot while running", context => Inject(context, InjectBitRot)),
         new("bit rot at rest", context => Inject(context, InjectBitRotWhileStopped)),

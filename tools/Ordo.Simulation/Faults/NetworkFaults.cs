@@ -7,8 +7,8 @@ internal static class NetworkFaults
     [
         new("partition", Partition),
         new("leader cut off", context => IsolateLeader(context, outbound: true, inbound: true)),
-        new("leader unheard", context => IsolateLeader(context, outbound: true, inbound: false)),
-        new("leader deaf", context => IsolateLeader(context, outbound: false, inbound: true)),
+        new("leader outbound cut", context => IsolateLeader(context, outbound: true, inbound: false)),
+        new("leader inbound cut", context => IsolateLeader(context, outbound: false, inbound: true)),
         new("one link cut", CutOneLink),
         new("connections reset", ResetConnections),
         new("bad network", DegradeNetwork),

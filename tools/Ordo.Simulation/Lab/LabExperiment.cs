@@ -117,6 +117,6 @@ internal sealed class LabExperiment
             HasTopics = true,
             HasRollingUpgrade = false,
             TopicQuotaBytes = Quotas.Default.TopicBytes,
-            Theme = FaultTheme.FromName("anything"),
+            Theme = FaultTheme.FromName("all"),
         };
 }

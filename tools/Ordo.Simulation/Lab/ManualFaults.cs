@@ -41,7 +41,7 @@ internal static class ManualFaults
                 ? (host.Disk.Copy(), CrashFaults.GetNewestPossibleRecord(process))
                 : null,
         ["clock"] = SkewClock,
-        ["mend"] = RepairHost,
+        ["repair"] = RepairHost,
     };
 
     private static readonly Dictionary<string, Action<SimulatedNetwork, MemberId, MemberId>> LinkFaults = new()

@@ -28,31 +28,31 @@ internal static class StateReads
             $"{state.Sequences.TryGetKey(PickSequenceName(state, random), PickKey(random), state.TimeMs, out var key)} {key}"
         ),
         new("RegisterTable.Describe", DescribeRegister),
-        new("RegisterTable.Read", ReadRegister),
+        new("RegisterTable.ReadPage", ReadRegister),
         new("TopicTable.List", (state, _) => Join(state.Topics.List("", MaxNames).Select(Format))),
         new("TopicTable.Find", (state, random) => Format(state.Topics.Find(PickTopicName(random)))),
-        new("TopicTable.Bind", (state, random) =>
+        new("TopicTable.BindCursor", (state, random) =>
             $"{state.Topics.BindCursor(PickTopicName(random), new TopicCursor(0, 1))}"
         ),
         new("TopicTable.Read", ReadTopic),
         new("TopicTable.FindCheckpoint", FindCheckpoint),
-        new("SessionTable.WouldRefuse", (state, random) =>
+        new("SessionTable.PrecheckRequest", (state, random) =>
             $"{state.Sessions.PrecheckRequest(PickSessionRequestId(state, random))}"
         ),
-        new("OrdoState.TryFindAnswer", FindStoredResult),
+        new("OrdoState.TryFindResult", FindStoredResult),
         new("AccessTable.Users", (state, _) =>
             Join(state.Access.Users.Select(user => $"{user.Name} {user.Id} {user.TokenId} {Join(user.Rules)}"))
         ),
-        new("AccessTable.Allows", (state, random) =>
+        new("AccessTable.IsAllowed", (state, random) =>
             Join(
                 state.Access.Users.Select(user =>
                     state.Access.IsAllowed(user.TokenPrincipal, Permission.Write, PickTopicName(random))
                 )
             )
         ),
-        new("QuotaTable.UsageOf", (state, _) => FormatAllQuotas(state, state.Quotas.GetUsage, state.Quotas.GetUsage)),
-        new("QuotaTable.LimitOf", (state, _) => FormatAllQuotas(state, state.Quotas.GetLimit, state.Quotas.GetLimit)),
-        new("QuotaTable.FractionUsed", (state, _) =>
+        new("QuotaTable.GetUsage", (state, _) => FormatAllQuotas(state, state.Quotas.GetUsage, state.Quotas.GetUsage)),
+        new("QuotaTable.GetLimit", (state, _) => FormatAllQuotas(state, state.Quotas.GetLimit, state.Quotas.GetLimit)),
+        new("QuotaTable.GetFractionUsed", (state, _) =>
             Join(Enum.GetValues<QuotaResource>().Select(state.Quotas.GetFractionUsed))
         ),
         new("Counts", (state, _) =>

@@ -69,7 +69,7 @@ internal sealed class ClusterObserver(SimulationWorld world)
         if (from.Host.IsRolledBack || to.Host.IsRolledBack)
         {
             throw new InvariantViolationException(
-                "OldCopy",
+                "RollbackDetection",
                 $"M{from.Id} takes part with M{to.Id}, and one of them has an older copy of its directory"
             );
         }

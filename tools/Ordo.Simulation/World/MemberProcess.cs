@@ -250,7 +250,7 @@ internal sealed class MemberProcess
             )
         {
             throw new InvariantViolationException(
-                "MembersStand",
+                "NoUnexpectedStop",
                 $"M{Id} stops without a reason: {failure.Message}",
                 failure
             );
@@ -321,7 +321,10 @@ internal sealed class MemberProcess
         var identity =
             AtomicFile.TryLoad(Host.Disk, IdentityFileName) is { } bytes
                 ? ClusterConfigurationCodec.TryRead(bytes)
-                    ?? throw new InvariantViolationException("MembersStand", $"the identity of M{Id} cannot be read")
+                    ?? throw new InvariantViolationException(
+                        "NoUnexpectedStop",
+                        $"the identity of M{Id} cannot be read"
+                    )
             : _world.BackendFactory is not null
                 ? BootstrapMachine.CreateExternalBackendIdentity(
                     "simulated",
@@ -463,7 +466,7 @@ internal sealed class MemberProcess
             )
         {
             throw new InvariantViolationException(
-                "MembersStand",
+                "NoUnexpectedStop",
                 $"M{Id} stops by itself: {exception.Message}",
                 exception
             );

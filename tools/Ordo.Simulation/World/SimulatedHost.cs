@@ -174,7 +174,10 @@ internal sealed class SimulatedHost
     {
         if (!IsRolledBack)
         {
-            throw new InvariantViolationException("OldCopy", $"M{Id} takes its own newest directory for an older copy");
+            throw new InvariantViolationException(
+                "RollbackDetection",
+                $"M{Id} takes its own newest directory for an older copy"
+            );
         }
 
         _world.Trace.WriteLine($"M{Id} knows that its directory is an old copy");

@@ -79,7 +79,7 @@ internal sealed class SimulatedSnapshotWorker
                 break;
             case CorruptionInput corruption:
                 throw new InvariantViolationException(
-                    "MembersStand",
+                    "NoUnexpectedStop",
                     $"M{_process.Id} takes a sound disk for a damaged one: {corruption.Summary}"
                 );
             case SnapshotOpenedInput:

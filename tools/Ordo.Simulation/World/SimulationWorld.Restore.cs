@@ -22,9 +22,9 @@ internal sealed partial class SimulationWorld
     private static readonly FaultTheme RestoredFaultTheme = new(
         "restored",
         "leader killed",
-        "member without power",
-        "all without power",
-        "power lost within disk work",
+        "member power loss",
+        "all power loss",
+        "power loss during disk I/O",
         "graceful stop",
         "member paused",
         "partition"

@@ -1,7 +1,7 @@
 namespace Ordo.Simulator;
 
 /// <summary>
-/// A defect that is planted on purpose, as a patch of the product's sources, to show that the simulator sees it.
+/// A bug that is injected on purpose, as a patch of the product's sources, to show that the simulator sees it.
 /// </summary>
 /// <param name="Name">The name of the patch.</param>
 /// <param name="Theme">The faults under which it shows soonest; null when any will do.</param>
@@ -15,14 +15,14 @@ internal sealed record InjectedBug(string Name, string? Theme = null)
         new("leader-counts-itself-before-its-flush"),
         new("old-term-committed-by-counting", "elections"),
         new("dedup-table-missing-from-snapshot"),
-        new("read-without-barrier", "stale leaders"),
+        new("read-without-barrier", "stale-leaders"),
         new("recycled-record-accepted"),
         new("forwarded-again-without-origin"),
         new("published-again-after-a-retry"),
-        new("limit-without-checkpoint"),
+        new("retention-ignores-checkpoint"),
         new("level-raised-before-all-know-it"),
-        new("new-directory-in-the-old-life"),
-        new("damage-taken-for-a-torn-tail"),
+        new("new-directory-reuses-generation"),
+        new("corruption-treated-as-torn-tail"),
         new("damaged-directory-emptied-too-early"),
         new("archive-without-the-last-voids"),
         new("period-cache-ignores-format"),

@@ -5,8 +5,8 @@ using Ordo.Simulation;
 namespace Ordo.Simulator;
 
 /// <summary>
-/// Plants each known defect in a copy of the sources, builds the simulator there, and runs seeds until a checker sees
-/// it. Each must be seen; and the same seed must pass without the defect.
+/// Injects each known bug into a copy of the sources, builds the simulator there, and runs seeds until a checker sees
+/// it. Each must be seen; and the same seed must pass without the bug.
 /// </summary>
 internal static partial class InjectedBugsCommand
 {
@@ -16,11 +16,11 @@ internal static partial class InjectedBugsCommand
     /// </summary>
     private const int RegexTimeoutMs = 60_000;
 
-    /// <summary>Far more seeds than any of the defects needs.</summary>
+    /// <summary>Far more seeds than any of the bugs needs.</summary>
     private const int MaxSeeds = 400;
 
     /// <summary>
-    /// Runs the command. 0: every defect was caught; 1: one was not, or does not apply any more; 2: there is none of
+    /// Runs the command. 0: every bug was caught; 1: one was not, or does not apply any more; 2: there is none of
     /// that name.
     /// </summary>
     public static int Run(string[] args, TextWriter output)
@@ -29,15 +29,16 @@ internal static partial class InjectedBugsCommand
         if (bugs.Count != (args.Length == 0 ? InjectedBug.All.Count : args.Length))
         {
             Console.Error.WriteLine(
-                $"planted: expected nothing, or names of: {string.Join(", ", InjectedBug.All.Select(bug => bug.Name))}."
+                "injected-bugs: expected nothing, or names of: "
+                    + $"{string.Join(", ", InjectedBug.All.Select(bug => bug.Name))}."
             );
             return 2;
         }
 
         using var tree = new TemporarySourceTree();
-        output.WriteLine($"{"defect", -40} {"seeds", 5} {"time", 7}  first failing seed");
+        output.WriteLine($"{"bug", -40} {"seeds", 5} {"time", 7}  first failing seed");
         var caught = bugs.Count(bug => InjectAndDetect(tree, bug, output));
-        output.WriteLine($"{caught} of {bugs.Count} planted defects caught");
+        output.WriteLine($"{caught} of {bugs.Count} injected bugs caught");
         return caught == bugs.Count ? 0 : 1;
     }
 
@@ -78,7 +79,7 @@ internal static partial class InjectedBugsCommand
             $"{bug.Name, -40} {seed, 5} {stopwatch.Elapsed.TotalSeconds, 5:F1} s  {match.Value["FAILED ".Length..]}";
         if (SimulationRun.Run(seed, bug.Theme).Violation is { } violation)
         {
-            return ReportFailure(output, bug, $"seed {seed} fails without the defect too: {violation.Message}");
+            return ReportFailure(output, bug, $"seed {seed} fails without the bug too: {violation.Message}");
         }
 
         output.WriteLine(line);

@@ -20,7 +20,7 @@ internal sealed class TemporarySourceTree : IDisposable
         "tools/Ordo.Simulator",
     ];
 
-    private readonly string _root = Directory.CreateTempSubdirectory("ordo-planted-").FullName;
+    private readonly string _root = Directory.CreateTempSubdirectory("ordo-injected-bugs-").FullName;
 
     public TemporarySourceTree()
     {

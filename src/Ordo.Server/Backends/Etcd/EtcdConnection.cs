@@ -58,7 +58,7 @@ internal sealed partial class EtcdConnection : IDisposable
             when (failure is CryptographicException or IOException or UnauthorizedAccessException or ArgumentException)
         {
             throw new MemberInvariantException(
-                $"etcd:authority, etcd:certificate and etcd:key must be files in PEM: {failure.Message}"
+                $"etcd:ca, etcd:certificate and etcd:key must be files in PEM: {failure.Message}"
             );
         }
 

@@ -293,7 +293,7 @@ internal static class ApiSchemas
         ObjectWithOptionalProperties(
             ("tokenSha256", Text),
             ("read", ListOf(Text)),
-            ("take", ListOf(Text)),
+            ("write", ListOf(Text)),
             ("admin", ListOf(Text)),
             ("quotaPercent", IntegerRange(1, 100))
         );
@@ -303,7 +303,7 @@ internal static class ApiSchemas
             ("name", Name),
             ("hasToken", new OpenApiSchema { Type = JsonSchemaType.Boolean }),
             ("read", ListOf(Text)),
-            ("take", ListOf(Text)),
+            ("write", ListOf(Text)),
             ("admin", ListOf(Text)),
             ("quotaPercent", IntegerRange(1, 100))
         );

@@ -124,10 +124,7 @@ internal sealed partial class PeerConnectionHandler(
             var isAuthenticated = connection.Features.Get<ITlsConnectionFeature>() is not null;
             var (handshake, rejection) =
                 host.RequiresTls && !isAuthenticated
-                    ? (
-                        null,
-                        "The members of this cluster speak TLS only: set tls:authority, tls:certificate and tls:key."
-                    )
+                    ? (null, "The members of this cluster speak TLS only: set tls:ca, tls:certificate and tls:key.")
                     : HandshakeCodec.Read(firstFrame.Payload);
             var response = new ByteWriter();
             if (handshake is null)

@@ -106,6 +106,6 @@ internal static class PeerTls
         : chain?.ChainStatus.Any(status => status.Status.HasFlag(X509ChainStatusFlags.NotTimeValid)) == true
             ? "its certificate has expired, or is not valid yet."
         : errors.HasFlag(SslPolicyErrors.RemoteCertificateChainErrors)
-            ? "its certificate is not of this cluster's authority (tls:authority)."
+            ? "its certificate is not of this cluster's authority (tls:ca)."
         : $"its certificate is for another name than {host}.";
 }

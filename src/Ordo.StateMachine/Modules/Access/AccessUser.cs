@@ -95,7 +95,7 @@ public sealed record AccessUser(string Name, ReadOnlyMemory<byte> TokenHash, IRe
         ?? (QuotaPercent is >= 0 and <= 100 ? null : $"A user's quota must be 1 to 100 percent, not {QuotaPercent}.")
         ?? Rules
             .Select(rule =>
-                rule.Permission is Permission.None or > Permission.Admin ? "A right is read, take or admin."
+                rule.Permission is Permission.None or > Permission.Admin ? "A right is read, write or admin."
                 : rule.Prefix.Length == 0 ? null
                 : SequenceName.Validate(rule.Prefix, subject: "prefix")
             )

@@ -196,7 +196,7 @@ public sealed partial class RegisterTable : IStateFeature
         newRegister.SetFormat(new FormatRow(create.Name, FromPeriod: default, create.Format, context.OwnerId));
         foreach (var (name, start) in create.PeriodStartIds ?? NoPeriodStartIds)
         {
-            rule.TryParsePeriodName(name, out var periodStart);
+            _ = rule.TryParsePeriodName(name, out var periodStart);
             newRegister.OpenPeriod(periodStart, context, start);
         }
 

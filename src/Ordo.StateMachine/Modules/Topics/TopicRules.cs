@@ -23,7 +23,7 @@ public static class TopicRules
 
     public static string? ValidateName(string? name) => SequenceName.Validate(name, "topic");
 
-    public static string? ValidateConsumerName(string? name) => SequenceName.Validate(name, "reader");
+    public static string? ValidateConsumerName(string? name) => SequenceName.Validate(name, "consumer");
 
     public static string? ValidateContentType(string? type) =>
         type is { Length: <= MaxContentTypeLength } && !type.AsSpan().ContainsAnyExceptInRange(' ', '~')

@@ -1,13 +1,13 @@
 // The picture of the ring: keeps its parts up to date, and knows which node the pointer is on.
 
-import { distanceToRay, dot, nearest, point, turnOf } from './geometry.js';
-import { maxSingleNodes, measure } from './layout.js';
-import { byId, count, html, isCalm, svg } from './page.js';
+import { distanceToRay, dot, nearest, point, ringFractionOf } from './geometry.js';
+import { maxIndividualNodes, measure } from './layout.js';
+import { byId, formatCount, html, prefersReducedMotion, svg } from './dom.js';
 import * as shapes from './shapes.js';
 
-const fingertip = 18; // So near to a node counts as on it.
+const hitRadius = 18; // So near to a node counts as on it.
 
-const layers = ['circle', 'owned', 'bars', 'fingers', 'way', 'dots', 'nodes', 'marks', 'labels'];
+const layers = ['circle', 'owned', 'bars', 'fingers', 'path', 'dots', 'nodes', 'marks', 'labels'];
 
 export class Drawing {
   #figure = byId('ring');
@@ -18,41 +18,41 @@ export class Drawing {
   #nodes = new Map();
   #layout = null;
   #state = null;
-  #isKnown = false; // Whether nodes were drawn one by one before: only then a new one has just joined.
-  #onChoose;
+  #animatesNewNodes = false; // Whether nodes were drawn one by one before: only then a new one has just joined.
+  #onSelect;
 
-  constructor(onChoose) {
-    this.#onChoose = onChoose;
+  constructor(onSelect) {
+    this.#onSelect = onSelect;
     this.#figure.append(...Object.values(this.#layers));
-    this.#figure.addEventListener('click', event => this.#under(event, node => this.#onChoose(node.id)));
+    this.#figure.addEventListener('click', event => this.#withNodeAtPointer(event, node => this.#onSelect(node.id)));
     this.#figure.addEventListener('pointermove', event => this.#showTip(event));
     this.#figure.addEventListener('pointerleave', () => { this.#tip.hidden = true; });
     new ResizeObserver(() => this.#state && this.draw(this.#state)).observe(this.#figure);
   }
 
-  // state: { ring, node (what is known of the chosen one, or null), chosen (its id), lookup (or null) }
+  // state: { ring, node (what is known of the selected one, or null), selected (its id), lookup (or null) }
   draw(state) {
-    const { ring, node, lookup, chosen } = state;
+    const { ring, node, lookup, selected } = state;
     const layout = measure(this.#figure, ring);
     this.#state = state;
     this.#layout = layout;
     this.#figure.setAttribute('viewBox', `${-layout.half.x} ${-layout.half.y} ${2 * layout.half.x} ${2 * layout.half.y}`);
-    this.#figure.setAttribute('aria-label', `A ring of ${count(ring.nodes.length, 'node')}; the list of all nodes says the same in words`);
+    this.#figure.setAttribute('aria-label', `A ring of ${formatCount(ring.nodes.length, 'node')}; the list of all nodes says the same in words`);
 
     const nodes = new Map(ring.nodes.map(each => [each.id, each]));
-    const own = node && nodes.get(node.id);
+    const selectedSummary = node && nodes.get(node.id);
     const self = nodes.get(ring.self);
-    const places = [layout, ring.nodes.map(each => [each.id, each.turn])];
+    const positions = [layout, ring.nodes.map(each => [each.id, each.ringFraction])];
     const isNew = lookup !== this.#drawnLookup;
     this.#drawnLookup = lookup;
     this.#layer('circle', [layout], () => shapes.circle(layout));
     this.#layer('bars', [layout, ring.nodes], () => shapes.bars(ring, layout));
-    this.#layer('owned', [places, node], () => own ? shapes.owned(node, own, layout) : []);
-    this.#layer('fingers', [places, node], () => own ? shapes.fingers(node, own, nodes, layout) : []);
-    this.#layer('way', [places, lookup], () => lookup ? shapes.way(lookup, nodes, layout, isNew) : []);
+    this.#layer('owned', [positions, node], () => selectedSummary ? shapes.owned(node, selectedSummary, layout) : []);
+    this.#layer('fingers', [positions, node], () => selectedSummary ? shapes.fingers(node, selectedSummary, nodes, layout) : []);
+    this.#layer('path', [positions, lookup], () => lookup ? shapes.lookupPath(lookup, nodes, layout, isNew) : []);
     this.#placeNodes(ring, this.#rolesOf(state));
     this.#layer('marks', [layout, self], () => self ? shapes.self(self, layout) : []);
-    this.#layer('labels', [layout, ring.nodes, chosen, node, lookup], () => shapes.labels(state, nodes, layout));
+    this.#layer('labels', [layout, ring.nodes, selected, node, lookup], () => shapes.labels(state, nodes, layout));
   }
 
   // Draws a layer anew only when what it shows has changed, so that movements are not started again.
@@ -64,61 +64,61 @@ export class Drawing {
     }
   }
 
-  #rolesOf({ ring, node, chosen, lookup }) {
+  #rolesOf({ ring, node, selected, lookup }) {
     const roles = new Map();
     const add = (id, role) => roles.set(id, `${roles.get(id) ?? ''} ${role}`);
     add(ring.self, 'self');
-    node?.successors.filter(id => id !== chosen).forEach(id => add(id, 'successor'));
-    if (node?.predecessor && node.predecessor !== chosen) {
+    node?.successors.filter(id => id !== selected).forEach(id => add(id, 'successor'));
+    if (node?.predecessor && node.predecessor !== selected) {
       add(node.predecessor, 'predecessor');
     }
-    lookup?.path.forEach(id => add(id, 'onway'));
-    if (chosen) {
-      add(chosen, 'chosen');
+    lookup?.path.forEach(id => add(id, 'on-path'));
+    if (selected) {
+      add(selected, 'selected');
     }
     return roles;
   }
 
   #placeNodes(ring, roles) {
     const { radius, size } = this.#layout;
-    const many = ring.nodes.length > maxSingleNodes;
-    const single = many ? ring.nodes.filter(each => roles.has(each.id)) : ring.nodes;
-    this.#layer('dots', [this.#layout, many && ring.nodes.map(each => [each.turn, each.state])], () => !many ? [] : ['live', 'silent'].map(state =>
-      svg('path', { class: state, 'stroke-width': 2 * size, d: ring.nodes.filter(each => each.state === state).map(each => dot(each.turn, radius)).join('') })));
-    const shown = new Set(single.map(each => each.id));
+    const isLargeRing = ring.nodes.length > maxIndividualNodes;
+    const individualNodes = isLargeRing ? ring.nodes.filter(each => roles.has(each.id)) : ring.nodes;
+    this.#layer('dots', [this.#layout, isLargeRing && ring.nodes.map(each => [each.ringFraction, each.state])], () => !isLargeRing ? [] : ['live', 'unresponsive'].map(state =>
+      svg('path', { class: state, 'stroke-width': 2 * size, d: ring.nodes.filter(each => each.state === state).map(each => dot(each.ringFraction, radius)).join('') })));
+    const shown = new Set(individualNodes.map(each => each.id));
     for (const [id, element] of this.#nodes) {
       if (!shown.has(id)) {
         this.#nodes.delete(id);
-        this.#removeNode(element, many);
+        this.#removeNode(element, isLargeRing);
       }
     }
-    for (const each of single) {
-      const place = point(each.turn, radius);
+    for (const each of individualNodes) {
+      const position = point(each.ringFraction, radius);
       const element = this.#nodes.get(each.id) ?? this.#newNode(each.id);
-      const isChosen = (roles.get(each.id) ?? '').includes('chosen');
+      const isSelected = (roles.get(each.id) ?? '').includes('selected');
       element.setAttribute('class', `node ${each.state}${roles.get(each.id) ?? ''}`);
-      element.setAttribute('cx', place.x);
-      element.setAttribute('cy', place.y);
-      element.setAttribute('r', isChosen ? Math.max(size * 1.25, 6) : many ? 4 : size);
-      if (isChosen && element !== this.#layers.nodes.lastChild) {
+      element.setAttribute('cx', position.x);
+      element.setAttribute('cy', position.y);
+      element.setAttribute('r', isSelected ? Math.max(size * 1.25, 6) : isLargeRing ? 4 : size);
+      if (isSelected && element !== this.#layers.nodes.lastChild) {
         this.#layers.nodes.append(element); // Above its neighbours.
       }
     }
-    this.#isKnown = !many;
+    this.#animatesNewNodes = !isLargeRing;
   }
 
   #newNode(id) {
     const element = svg('circle', { 'data-node': id });
     this.#nodes.set(id, element);
     this.#layers.nodes.append(element);
-    if (this.#isKnown && !isCalm()) {
+    if (this.#animatesNewNodes && !prefersReducedMotion()) {
       element.animate([{ opacity: 0, r: '30px' }, {}], { duration: 600, easing: 'ease-out' });
     }
     return element;
   }
 
-  #removeNode(element, many) {
-    if (many || isCalm()) {
+  #removeNode(element, isLargeRing) {
+    if (isLargeRing || prefersReducedMotion()) {
       element.remove();
     } else {
       element.animate([{}, { opacity: 0 }], { duration: 400, fill: 'forwards' }).finished.then(() => element.remove());
@@ -126,33 +126,33 @@ export class Drawing {
   }
 
   // Calls back with the node that the pointer is on, its dot or its bar.
-  #under(event, found) {
+  #withNodeAtPointer(event, callback) {
     if (!this.#state?.ring.nodes.length) {
       return false;
     }
     const box = this.#figure.getBoundingClientRect();
     const { half, radius, bar, font } = this.#layout;
     const pointer = { x: event.clientX - box.left - half.x, y: event.clientY - box.top - half.y };
-    const node = nearest(this.#state.ring.nodes, turnOf(pointer));
-    const isOn = distanceToRay(pointer, node.turn, radius, radius + bar + font) < fingertip;
-    if (isOn) {
-      found(node);
+    const node = nearest(this.#state.ring.nodes, ringFractionOf(pointer));
+    const isHit = distanceToRay(pointer, node.ringFraction, radius, radius + bar + font) < hitRadius;
+    if (isHit) {
+      callback(node);
     }
-    return isOn;
+    return isHit;
   }
 
   #showTip(event) {
     const { half, radius } = this.#layout ?? {};
-    const isShown = this.#under(event, node => {
-      const place = point(node.turn, radius);
+    const isShown = this.#withNodeAtPointer(event, node => {
+      const position = point(node.ringFraction, radius);
       const lines = [`Node ${node.label}`, node.address];
-      if (node.keys !== null) {
-        lines.push(`${count(node.keys, 'key')}${node.copies ? `, ${count(node.copies, 'copy', 'copies')}` : ''}`);
+      if (node.keyCount !== null) {
+        lines.push(`${formatCount(node.keyCount, 'key')}${node.replicaCount ? `, ${formatCount(node.replicaCount, 'copy', 'copies')}` : ''}`);
       }
       this.#tip.replaceChildren(...lines.map(line => html('span', {}, line)));
-      this.#tip.style.left = `${place.x + half.x}px`;
-      this.#tip.style.top = `${place.y + half.y}px`;
-      this.#tip.classList.toggle('below', place.y < -radius / 2);
+      this.#tip.style.left = `${position.x + half.x}px`;
+      this.#tip.style.top = `${position.y + half.y}px`;
+      this.#tip.classList.toggle('below', position.y < -radius / 2);
     });
     this.#tip.hidden = !isShown;
     this.#figure.classList.toggle('pointing', isShown);

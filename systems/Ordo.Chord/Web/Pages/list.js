@@ -1,9 +1,9 @@
 // All nodes as a list of buttons: the picture for those who do not see it, or have no mouse.
 
-import { byId, count, html, say } from './page.js';
+import { byId, formatCount, html, setText } from './dom.js';
 
 const maxRows = 120; // More are found with the filter.
-const filterFrom = 13;
+const minNodesForFilter = 13;
 
 export class NodeList {
   #list = byId('nodes');
@@ -11,28 +11,28 @@ export class NodeList {
   #more = byId('more');
   #state = null;
   #rows = new Map();
-  #onChoose;
+  #onSelect;
 
-  constructor(onChoose) {
-    this.#onChoose = onChoose;
+  constructor(onSelect) {
+    this.#onSelect = onSelect;
     this.#filter.addEventListener('input', () => this.show(this.#state));
     this.#list.addEventListener('keydown', event => this.#move(event));
   }
 
   show(state) {
     this.#state = state;
-    const { ring, chosen } = state;
-    const wanted = this.#filter.value.trim().toLowerCase();
-    const fits = ring.nodes.filter(each => each.label.toLowerCase().startsWith(wanted) || each.id.startsWith(wanted) || each.address.toLowerCase().includes(wanted));
-    const shown = fits.slice(0, maxRows);
-    this.#filter.hidden = ring.nodes.length < filterFrom && wanted === '';
-    say(this.#more, shown.length < fits.length ? `The first ${shown.length} of ${fits.length}; the filter finds the others.` : fits.length ? '' : 'No node is like that.');
-    const stop = shown.some(each => each.id === chosen) ? chosen : shown[0]?.id; // One stop of the tab key for the whole list.
-    this.#keep(shown, ring, chosen, stop);
+    const { ring, selected } = state;
+    const query = this.#filter.value.trim().toLowerCase();
+    const matches = ring.nodes.filter(each => each.label.toLowerCase().startsWith(query) || each.id.startsWith(query) || each.address.toLowerCase().includes(query));
+    const shown = matches.slice(0, maxRows);
+    this.#filter.hidden = ring.nodes.length < minNodesForFilter && query === '';
+    setText(this.#more, shown.length < matches.length ? `The first ${shown.length} of ${matches.length}; the filter finds the others.` : matches.length ? '' : 'No node is like that.');
+    const tabStop = shown.some(each => each.id === selected) ? selected : shown[0]?.id; // One stop of the tab key for the whole list.
+    this.#updateRows(shown, ring, selected, tabStop);
   }
 
   // Rows stay the elements that they are: the focus does not get lost when the ring changes.
-  #keep(shown, ring, chosen, stop) {
+  #updateRows(shown, ring, selected, tabStop) {
     const ids = new Set(shown.map(each => each.id));
     for (const [id, row] of this.#rows) {
       if (!ids.has(id)) {
@@ -43,11 +43,11 @@ export class NodeList {
     shown.forEach((each, index) => {
       const row = this.#rows.get(each.id) ?? this.#newRow(each.id);
       const button = row.firstChild;
-      const held = each.keys === null ? '' : count(each.keys, 'key');
-      [each.label, each.address, each.state === 'silent' ? 'silent' : held].forEach((text, cell) => say(button.children[cell], text));
-      button.setAttribute('aria-label', `Node ${each.label}, ${each.address}${held && `, ${held}`}, ${each.state}${each.id === ring.self ? ', this page’s node' : ''}`);
-      button.setAttribute('aria-pressed', String(each.id === chosen));
-      button.tabIndex = each.id === stop ? 0 : -1;
+      const keyCountText = each.keyCount === null ? '' : formatCount(each.keyCount, 'key');
+      [each.label, each.address, each.state === 'unresponsive' ? 'unresponsive' : keyCountText].forEach((text, cell) => setText(button.children[cell], text));
+      button.setAttribute('aria-label', `Node ${each.label}, ${each.address}${keyCountText && `, ${keyCountText}`}, ${each.state}${each.id === ring.self ? ', this page’s node' : ''}`);
+      button.setAttribute('aria-pressed', String(each.id === selected));
+      button.tabIndex = each.id === tabStop ? 0 : -1;
       button.className = `${each.state}${each.id === ring.self ? ' self' : ''}`;
       if (this.#list.children[index] !== row) {
         this.#list.insertBefore(row, this.#list.children[index] ?? null);
@@ -56,8 +56,8 @@ export class NodeList {
   }
 
   #newRow(id) {
-    const button = html('button', { type: 'button', 'data-node': id }, html('b'), html('span'), html('span', { class: 'held' }));
-    button.addEventListener('click', () => this.#onChoose(id));
+    const button = html('button', { type: 'button', 'data-node': id }, html('b'), html('span'), html('span', { class: 'key-count' }));
+    button.addEventListener('click', () => this.#onSelect(id));
     const row = html('li', {}, button);
     this.#rows.set(id, row);
     return row;
@@ -65,12 +65,12 @@ export class NodeList {
 
   #move(event) {
     const buttons = [...this.#list.querySelectorAll('button')];
-    const here = buttons.indexOf(document.activeElement);
-    const there = { ArrowDown: here + 1, ArrowUp: here - 1, Home: 0, End: buttons.length - 1 }[event.key];
-    if (here < 0 || there === undefined) {
+    const currentIndex = buttons.indexOf(document.activeElement);
+    const targetIndex = { ArrowDown: currentIndex + 1, ArrowUp: currentIndex - 1, Home: 0, End: buttons.length - 1 }[event.key];
+    if (currentIndex < 0 || targetIndex === undefined) {
       return;
     }
     event.preventDefault();
-    buttons[(there + buttons.length) % buttons.length].focus();
+    buttons[(targetIndex + buttons.length) % buttons.length].focus();
   }
 }

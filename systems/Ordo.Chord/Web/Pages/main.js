@@ -1,17 +1,17 @@
 // The page of one node: what it shows, and what changes it.
 
-import { changesBetween, note } from './changes.js';
+import { changesBetween, logEvent } from './changes.js';
+import { byId, formatCount, formatNumber, html } from './dom.js';
 import { Drawing } from './drawing.js';
 import { NodeList } from './list.js';
-import { watch } from './live.js';
 import { Lookup } from './lookup.js';
-import { byId, count, grouped, html } from './page.js';
 import { Panel } from './panel.js';
+import { watch } from './polling.js';
 
 const refreshMs = 2000; // A finger table changes without the ring's changing.
 const timeoutMs = 5000;
 
-const state = { ring: null, chosen: /^#([0-9a-f]{40})$/.exec(location.hash)?.[1] ?? null, node: null, lookup: null };
+const state = { ring: null, selected: /^#([0-9a-f]{40})$/.exec(location.hash)?.[1] ?? null, node: null, lookup: null };
 
 const show = () => {
   if (state.ring) {
@@ -21,9 +21,9 @@ const show = () => {
   }
 };
 
-const choose = id => {
-  if (id !== state.chosen) {
-    state.chosen = id;
+const select = id => {
+  if (id !== state.selected) {
+    state.selected = id;
     state.node = null;
     history.replaceState(null, '', `#${id}`);
   }
@@ -31,16 +31,16 @@ const choose = id => {
   return refresh();
 };
 
-// Asks for what is known of the chosen node; an answer for one that is no longer chosen is dropped.
+// Asks for what is known of the selected node; an answer for one that is no longer selected is dropped.
 const refresh = async () => {
-  const id = state.chosen;
+  const id = state.selected;
   if (!state.ring.nodes.some(each => each.id === id)) {
     return;
   }
   try {
-    const answer = await fetch(`api/node/${encodeURIComponent(id)}`, { signal: AbortSignal.timeout(timeoutMs) });
-    const node = answer.ok ? await answer.json() : null;
-    if (id === state.chosen) {
+    const response = await fetch(`api/node/${encodeURIComponent(id)}`, { signal: AbortSignal.timeout(timeoutMs) });
+    const node = response.ok ? await response.json() : null;
+    if (id === state.selected) {
       state.node = node;
       show();
     }
@@ -51,45 +51,45 @@ const refresh = async () => {
 
 const labelOf = id => state.ring?.nodes.find(each => each.id === id)?.label ?? id.slice(0, 8);
 
-const drawing = new Drawing(choose);
-const panel = new Panel(choose);
-const list = new NodeList(choose);
+const drawing = new Drawing(select);
+const panel = new Panel(select);
+const list = new NodeList(select);
 new Lookup(lookup => {
   state.lookup = lookup;
   show();
-}, choose, labelOf);
+}, select, labelOf);
 
-const facts = ({ nodes, bits, mode, replicas }) => {
-  const places = bits <= 20 ? [`${grouped(2 ** bits)} places`] : ['2', html('sup', {}, String(bits)), ' places'];
-  const keys = nodes.some(each => each.keys !== null) ? [` · ${count(nodes.reduce((sum, each) => sum + (each.keys ?? 0), 0), 'key')}`] : [];
+const formatSummary = ({ nodes, bits, mode, replicas }) => {
+  const idSpace = bits <= 20 ? [`${formatNumber(2 ** bits)} IDs`] : ['2', html('sup', {}, String(bits)), ' IDs'];
+  const keys = nodes.some(each => each.keyCount !== null) ? [` · ${formatCount(nodes.reduce((sum, each) => sum + (each.keyCount ?? 0), 0), 'key')}`] : [];
   const copies = replicas > 1 ? [`, each on ${replicas} nodes`] : [];
-  return [`${count(nodes.length, 'node')} · `, ...places, ...keys, ...copies, mode === 'registry' ? ' · with a registry' : ''];
+  return [`${formatCount(nodes.length, 'node')} · `, ...idSpace, ...keys, ...copies, mode === 'registry' ? ' · with a registry' : ''];
 };
 
-const takeRing = ring => {
+const onRing = ring => {
   const before = state.ring;
   state.ring = ring;
-  state.chosen ??= ring.self;
-  byId('facts').replaceChildren(...facts(ring));
-  byId('problem').hidden = ring.problem === null;
-  byId('problem').textContent = ring.problem ?? '';
+  state.selected ??= ring.self;
+  byId('summary').replaceChildren(...formatSummary(ring));
+  byId('error').hidden = ring.error === null;
+  byId('error').textContent = ring.error ?? '';
   document.title = `${labelOf(ring.self)} · Chord ring of ${ring.nodes.length}`;
   if (before) {
-    changesBetween(before, ring).forEach(note);
+    changesBetween(before, ring).forEach(logEvent);
   } else {
-    note(`${count(ring.nodes.length, 'node')} in the ring`);
+    logEvent(`${formatCount(ring.nodes.length, 'node')} in the ring`);
   }
   show();
   refresh();
 };
 
 let isLive = null;
-const takeState = live => {
+const onConnectionState = live => {
   if (live === isLive) {
     return;
   }
   if (isLive !== null) {
-    note(live ? 'connected again' : 'connection lost');
+    logEvent(live ? 'connected again' : 'connection lost');
   }
   isLive = live;
   byId('state').className = live ? 'good' : 'bad';
@@ -97,5 +97,5 @@ const takeState = live => {
   document.body.classList.toggle('stale', !live);
 };
 
-watch(takeRing, takeState);
+watch(onRing, onConnectionState);
 setInterval(() => state.ring && isLive && !document.hidden && refresh(), refreshMs);

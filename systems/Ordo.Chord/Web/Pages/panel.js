@@ -1,26 +1,26 @@
-// What is known of the chosen node, in words and as a table.
+// What is known of the selected node, in words and as a table.
 
-import { placeAt, way } from './geometry.js';
-import { byId, count, html } from './page.js';
+import { formatIdAt, clockwiseDistance } from './geometry.js';
+import { byId, formatCount, html } from './dom.js';
 
 export class Panel {
   #title = byId('details-title');
   #details = byId('details');
   #shown = '';
-  #onChoose;
+  #onSelect;
 
-  constructor(onChoose) {
-    this.#onChoose = onChoose;
+  constructor(onSelect) {
+    this.#onSelect = onSelect;
   }
 
   // state: as that of the drawing. Redrawn only when something changed, so that the focus stays where it is.
-  show({ ring, chosen, node }) {
-    const shown = JSON.stringify([chosen, node, ring.nodes.map(each => [each.id, each.state])]);
+  show({ ring, selected, node }) {
+    const shown = JSON.stringify([selected, node, ring.nodes.map(each => [each.id, each.state])]);
     if (shown === this.#shown) {
       return;
     }
     this.#shown = shown;
-    const listed = ring.nodes.find(each => each.id === chosen);
+    const listed = ring.nodes.find(each => each.id === selected);
     const labels = new Map(ring.nodes.map(each => [each.id, each.label]));
     this.#title.textContent = listed ? `Node ${listed.label}` : 'Node';
     const focused = this.#details.contains(document.activeElement) ? document.activeElement.dataset.focus : null;
@@ -32,36 +32,36 @@ export class Panel {
 
   #content(ring, listed, node, labels) {
     if (!listed) {
-      return [html('p', { class: 'note' }, 'It is no longer in the ring. Choose another one in the picture or in the list.')];
+      return [html('p', { class: 'note' }, 'It is no longer in the ring. Select another one in the picture or in the list.')];
     }
     if (!node || node.kind === null) {
-      return [html('p', { class: 'note' }, node || listed.state === 'silent' ? 'It does not answer.' : 'Asking it …')];
+      return [html('p', { class: 'note' }, node || listed.state === 'unresponsive' ? 'It does not answer.' : 'Asking it …')];
     }
-    return [this.#facts(ring, listed, node, labels), this.#fingers(ring, node, labels)];
+    return [this.#properties(ring, listed, node, labels), this.#fingers(ring, node, labels)];
   }
 
-  #facts(ring, listed, node, labels) {
-    const own = node.id === ring.self ? ' · this page’s node' : '';
-    const owns = way(node.ownsFrom, listed.turn) || 1;
-    const facts = [
+  #properties(ring, listed, node, labels) {
+    const selfSuffix = node.id === ring.self ? ' · this page’s node' : '';
+    const ownedFraction = clockwiseDistance(node.rangeStartFraction, listed.ringFraction) || 1;
+    const properties = [
       ['Address', [node.address]],
-      ['State', [`${listed.state}${node.kind === 'classic' ? ' · foreign, speaks the teaching protocol' : ''}${own}`]],
+      ['State', [`${listed.state}${node.kind === 'classic' ? ' · foreign, speaks the teaching protocol' : ''}${selfSuffix}`]],
       ['Id', [html('code', {}, node.id)]],
-      ['Owns', [owns === 1 ? 'the whole ring' : `${Number((owns * 100).toPrecision(3))} % of the ring, after ${placeAt(node.ownsFrom, ring.bits)} up to ${node.label}`]],
-      ['Holds', [node.keys === null ? 'it does not tell' : `${count(node.keys, 'key')}${node.copies === null ? '' : ` and ${count(node.copies, 'copy', 'copies')}`}`]],
+      ['Owns', [ownedFraction === 1 ? 'the whole ring' : `${Number((ownedFraction * 100).toPrecision(3))} % of the ring, after ${formatIdAt(node.rangeStartFraction, ring.bits)} up to ${node.label}`]],
+      ['Holds', [node.keyCount === null ? 'it does not tell' : `${formatCount(node.keyCount, 'key')}${node.replicaCount === null ? '' : ` and ${formatCount(node.replicaCount, 'copy', 'copies')}`}`]],
       ['Predecessor', [node.predecessor ? this.#link(node.predecessor, labels, 'predecessor') : 'none known']],
       [node.successors.length === 1 ? 'Successor' : 'Successors',
         node.successors.length ? node.successors.map((id, index) => this.#link(id, labels, `successor-${index}`)) : ['none known']],
     ];
-    return html('dl', {}, ...facts.flatMap(([name, values]) => [html('dt', {}, name), html('dd', {}, ...values)]));
+    return html('dl', {}, ...properties.flatMap(([name, values]) => [html('dt', {}, name), html('dd', {}, ...values)]));
   }
 
   #fingers(ring, node, labels) {
     const rows = node.fingers.map((finger, index) => html('tr', {},
-      html('td', { class: 'number' }, finger.first === finger.last ? String(finger.first) : `${finger.first}–${finger.last}`),
-      html('td', { class: 'number' }, placeAt(finger.startTurn, ring.bits)),
+      html('td', { class: 'number' }, finger.firstIndex === finger.lastIndex ? String(finger.firstIndex) : `${finger.firstIndex}–${finger.lastIndex}`),
+      html('td', { class: 'number' }, formatIdAt(finger.startFraction, ring.bits)),
       html('td', {}, this.#link(finger.node, labels, `finger-${index}`))));
-    const head = html('tr', {}, html('th', { scope: 'col', class: 'number' }, 'Finger'), html('th', { scope: 'col', class: 'number' }, 'From place'), html('th', { scope: 'col' }, 'Node'));
+    const head = html('tr', {}, html('th', { scope: 'col', class: 'number' }, 'Finger'), html('th', { scope: 'col', class: 'number' }, 'From ID'), html('th', { scope: 'col' }, 'Node'));
     return rows.length
       ? html('table', { id: 'fingers' }, html('caption', {}, 'Finger table'), html('thead', {}, head), html('tbody', {}, ...rows))
       : html('p', { class: 'note' }, 'It has no fingers: the successors lead everywhere.');
@@ -70,10 +70,10 @@ export class Panel {
   // A node that is named somewhere; one that has left meanwhile is only a word.
   #link(id, labels, focus) {
     if (!labels.has(id)) {
-      return html('span', { class: 'gone' }, `${id.slice(0, 8)} (gone)`);
+      return html('span', { class: 'departed' }, `${id.slice(0, 8)} (gone)`);
     }
-    const button = html('button', { type: 'button', class: 'node', 'data-focus': focus, 'aria-label': `Choose node ${labels.get(id)}` }, labels.get(id));
-    button.addEventListener('click', () => this.#onChoose(id));
+    const button = html('button', { type: 'button', class: 'node', 'data-focus': focus, 'aria-label': `Select node ${labels.get(id)}` }, labels.get(id));
+    button.addEventListener('click', () => this.#onSelect(id));
     return button;
   }
 }

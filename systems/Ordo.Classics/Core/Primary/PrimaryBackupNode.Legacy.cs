@@ -3,13 +3,13 @@ using Ordo.Primitives;
 namespace Ordo.Classics.Core.Primary;
 
 /// <content>
-/// Mixed clusters. A foreign server has only the published methods: it knows no views, stores nothing, and always
+/// Mixed clusters. A legacy server has only the published methods: it knows no views, stores nothing, and always
 /// forwards to server 1. Only server 1 may therefore count it in a quorum, and no other server that knows of it takes
 /// over. The quorum of any other primary consists of Ordo servers, so quorums still overlap in an Ordo server.
 /// </content>
 internal sealed partial class PrimaryBackupNode
 {
-    /// <summary>The primary of a new cluster, and the only one that foreign servers know.</summary>
+    /// <summary>The primary of a new cluster, and the only one that legacy servers know.</summary>
     public const int InitialPrimary = 1;
 
     private readonly HashSet<int> _legacyServers = [];
@@ -17,10 +17,10 @@ internal sealed partial class PrimaryBackupNode
     /// <summary>The published request has no ID, so the primary numbers these requests itself.</summary>
     private long _legacyRequestCount;
 
-    /// <summary>The ID in the latest update of a foreign primary, whether or not it was applied.</summary>
+    /// <summary>The ID in the latest update of a legacy primary, whether or not it was applied.</summary>
     private long _previousLegacyId;
 
-    /// <summary>Tracks which servers are foreign. It returns true if the message needs no further handling.</summary>
+    /// <summary>Tracks the legacy servers. It returns true if the message needs no further handling.</summary>
     private bool TryHandleLegacyMessage(int sender, Message message, Instant now, Effects<Message> effects)
     {
         switch (message)
@@ -38,7 +38,7 @@ internal sealed partial class PrimaryBackupNode
                 // The host reports each successful update_id as an acknowledgment.
                 return Self != InitialPrimary;
             case StatusRequest when _legacyServers.Remove(sender) && sender == InitialPrimary:
-                // An Ordo server, which always starts with a probe, has replaced the foreign primary.
+                // An Ordo server, which always starts with a probe, has replaced the legacy primary.
                 StartPrimarySearch(now, effects);
                 return false;
             default:
@@ -55,7 +55,7 @@ internal sealed partial class PrimaryBackupNode
             return;
         }
 
-        // A foreign server cannot respond to a probe or promise a view. This takes the place of its response.
+        // A legacy server cannot respond to a probe or promise a view. This takes the place of its response.
         var status = new StatusResponse(settings.Incarnation, HasState: true, HasPrimary: false, View: 0, LastId: 0);
         if (_role == Role.Candidate && Self == InitialPrimary)
         {
@@ -68,7 +68,7 @@ internal sealed partial class PrimaryBackupNode
         }
     }
 
-    /// <summary>Server 1 may have committed IDs with foreign servers alone, which cannot report their values.</summary>
+    /// <summary>Server 1 may have committed IDs with legacy servers alone, which cannot report their values.</summary>
     private bool CanRestoreFrom(int server) => Self != InitialPrimary || !_legacyServers.Contains(server);
 
     private void FollowLegacyPrimary(Instant now, Effects<Message> effects)
@@ -86,7 +86,7 @@ internal sealed partial class PrimaryBackupNode
     {
         var request = update.Requester == Self ? _clients.All.FirstOrDefault() : null;
 
-        // A foreign primary counts in steps of one and never skips ahead to a backup's value. After one stray update
+        // A legacy primary counts in steps of one and never skips ahead to a backup's value. After one stray update
         // with a high ID, all real IDs would look like repeats. A jump therefore counts only once the next update
         // continues from it. If the jump was real, the request that it was for needs another ID.
         var isUnconfirmedJump = update.Id > _lastId + 1 && update.Id != _previousLegacyId + 1;
@@ -101,7 +101,7 @@ internal sealed partial class PrimaryBackupNode
             return;
         }
 
-        // A foreign primary starts from 0 again when it restarts. This server does not pass the repeated IDs on.
+        // A legacy primary starts from 0 again when it restarts. This server does not pass the repeated IDs on.
         Message response =
             update.Id > _lastId
                 ? new IdIssuedResponse(update.Id)

@@ -1,93 +1,93 @@
 // The page by which Cacofonix changes scores.
 
-import { ask, byId, element, watch } from './live.js';
+import { request, byId, element, watch } from './live.js';
 
-const tries = 20;
+const maxAttempts = 20;
 
 let secret = null;
-let picture = null;
+let status = null;
 let onFirstUpdate;
 const firstUpdate = new Promise(resolve => { onFirstUpdate = resolve; });
 
-const tell = (text, isBad = false) => {
-  byId('result').className = isBad ? 'wide bad' : 'wide good';
+const showResult = (text, isError = false) => {
+  byId('result').className = isError ? 'wide error' : 'wide ok';
   byId('result').textContent = text;
 };
 
 // A request that is sent only once gets more time than one that can be repeated on another front-end.
-const longWait = () => ({ signal: AbortSignal.timeout(10000) });
+const longTimeout = () => ({ signal: AbortSignal.timeout(10000) });
 
 // Asks until a front-end answers; what must not be done twice is asked once.
-const change = async (words, done, mayRepeat) => {
-  tell('…');
-  for (let tried = 0; tried < tries; tried++) {
-    const answer = await ask([...words, secret].map(encodeURIComponent).join('/'), mayRepeat ? {} : longWait());
-    if (answer !== null) {
-      tell(answer.response === 'success' ? done : answer.message, answer.response !== 'success');
+const sendUpdate = async (pathSegments, successMessage, isIdempotent) => {
+  showResult('…');
+  for (let attempt = 0; attempt < maxAttempts; attempt++) {
+    const reply = await request([...pathSegments, secret].map(encodeURIComponent).join('/'), isIdempotent ? {} : longTimeout());
+    if (reply !== null) {
+      showResult(reply.response === 'success' ? successMessage : reply.message, reply.response !== 'success');
       return;
     }
-    if (!mayRepeat) {
-      tell('No answer came, and it may be done: look at the number before you press again.', true);
+    if (!isIdempotent) {
+      showResult('No answer came, and it may be done: look at the number before you press again.', true);
       return;
     }
   }
-  tell('No front-end answers: nothing was changed, as far as this page knows.', true);
+  showResult('No front-end answers: nothing was changed, as far as this page knows.', true);
 };
 
 const medalButtons = team => element('p', { class: 'row' }, element('b', {}, team), ...['Gold', 'Silver', 'Bronze'].map(medal => {
-  const button = element('button', { type: 'button', 'aria-label': `${medal} for ${team}` }, `${medal} `, element('output', { 'data-of': `${team}/${medal}` }), ' +1');
-  button.addEventListener('click', () => change(['incrementMedalTally', team, medal], `${medal} for ${team}.`, false));
+  const button = element('button', { type: 'button', 'aria-label': `${medal} for ${team}` }, `${medal} `, element('output', { 'data-cell': `${team}/${medal}` }), ' +1');
+  button.addEventListener('click', () => sendUpdate(['incrementMedalTally', team, medal], `${medal} for ${team}.`, false));
   return button;
 }));
 
-const field = (event, team) => element('label', {}, team, element('input', { name: team, type: 'number', min: '0', max: '999999999999', step: '1', required: '', 'data-of': `${event}/${team}` }));
+const scoreInput = (event, team) => element('label', {}, team, element('input', { name: team, type: 'number', min: '0', max: '999999999999', step: '1', required: '', 'data-cell': `${event}/${team}` }));
 
 const scoreForm = event => {
-  const form = element('form', { class: 'row' }, element('b', {}, event), field(event, 'Gaul'), field(event, 'Rome'), element('button', { type: 'submit' }, 'Set'));
-  form.addEventListener('submit', submitted => {
-    submitted.preventDefault();
+  const form = element('form', { class: 'row' }, element('b', {}, event), scoreInput(event, 'Gaul'), scoreInput(event, 'Rome'), element('button', { type: 'submit' }, 'Set'));
+  form.addEventListener('submit', submitEvent => {
+    submitEvent.preventDefault();
     const { Rome: rome, Gaul: gaul } = form.elements;
-    change(['setScore', event, rome.value, gaul.value], `${event}: Gaul ${gaul.value}, Rome ${rome.value}.`, true);
+    sendUpdate(['setScore', event, rome.value, gaul.value], `${event}: Gaul ${gaul.value}, Rome ${rome.value}.`, true);
   });
   return form;
 };
 
 // Shows the numbers of now, but for those that somebody is changing.
-const refresh = () => document.querySelectorAll('[data-of]').forEach(place => {
-  const [row, column] = place.dataset.of.split('/');
-  const now = `${(picture.medals[row] ?? picture.scores[row])[column]}`;
-  if (place.value === (place.dataset.shown ?? '') || place.value === now) {
-    place.value = now;
-    place.dataset.shown = now;
+const refresh = () => document.querySelectorAll('[data-cell]').forEach(control => {
+  const [row, column] = control.dataset.cell.split('/');
+  const current = `${(status.medals[row] ?? status.scores[row])[column]}`;
+  if (control.value === (control.dataset.lastRendered ?? '') || control.value === current) {
+    control.value = current;
+    control.dataset.lastRendered = current;
   }
 });
 
-const open = () => {
-  byId('door').hidden = true;
-  byId('medals').replaceChildren(...Object.keys(picture.medals).map(medalButtons));
-  byId('scores').replaceChildren(...Object.keys(picture.scores).map(scoreForm));
+const showEditor = () => {
+  byId('sign-in-panel').hidden = true;
+  byId('medals').replaceChildren(...Object.keys(status.medals).map(medalButtons));
+  byId('scores').replaceChildren(...Object.keys(status.scores).map(scoreForm));
   refresh();
-  document.querySelectorAll('.inside').forEach(section => { section.hidden = false; });
+  document.querySelectorAll('.editor').forEach(section => { section.hidden = false; });
   byId('medals').querySelector('button').focus();
 };
 
-byId('sign-in').addEventListener('submit', async submitted => {
-  submitted.preventDefault();
-  tell('…');
-  const typed = byId('secret').value;
-  const answer = await ask(`signIn/${encodeURIComponent(typed)}`, longWait());
-  if (answer?.response === 'success') {
+byId('sign-in').addEventListener('submit', async submitEvent => {
+  submitEvent.preventDefault();
+  showResult('…');
+  const enteredSecret = byId('secret').value;
+  const reply = await request(`signIn/${encodeURIComponent(enteredSecret)}`, longTimeout());
+  if (reply?.response === 'success') {
     await firstUpdate; // The forms are built from the current teams and events.
-    secret = typed;
-    tell('Signed in.');
-    open();
+    secret = enteredSecret;
+    showResult('Signed in.');
+    showEditor();
   } else {
-    tell(answer === null ? 'No front-end answers. Try again.' : 'That is not the secret.', true);
+    showResult(reply === null ? 'No front-end answers. Try again.' : 'That is not the secret.', true);
   }
 });
 
 watch(next => {
-  picture = next;
+  status = next;
   onFirstUpdate();
   refresh();
 });

@@ -12,7 +12,8 @@ internal enum ClassicSenderAction
     Send,
 
     /// <summary>
-    /// Fill the sender's <c>Room</c> with the file's bytes at <c>Acknowledged</c>, then call <c>Filled</c>.
+    /// Fill the sender's <c>PayloadBuffer</c> with the file's bytes at <c>AckedBytes</c>, then call
+    /// <c>OnPayloadFilled</c>.
     /// </summary>
     ReadFile,
 

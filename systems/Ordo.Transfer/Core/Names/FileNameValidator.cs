@@ -43,7 +43,7 @@ internal static class FileNameValidator
                 $"it ends in {PartialSuffix}, as unfinished files do",
             _ when HasLoneSurrogate(name) => "it is no UTF-8",
             ['.', ..] when !allowHidden =>
-                "its name begins with a dot, or that of a folder, which only a receiver with --hidden takes",
+                "its name begins with a dot, or that of a folder, which only a receiver with --allow-hidden takes",
             _ => null,
         };
 

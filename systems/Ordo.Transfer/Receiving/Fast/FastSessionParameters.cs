@@ -46,12 +46,12 @@ internal sealed class FastSessionParameters
         new HandshakeResponse(handshakeSize, ReceiveWindow).Write(body);
         using var cipher = DatagramCipher.ForReceiver(Key, SenderNonce, ReceiverNonce);
         var number = NextPacketNumber();
-        var datagram = port.GetSendBuffer(Core.Wire.HandshakeResponse.BodyOffset + body.Length + cipher.Overhead, Peer);
+        var datagram = port.GetSendBuffer(HandshakeResponse.BodyOffset + body.Length + cipher.Overhead, Peer);
         new DatagramHeader(DatagramKind.Accept, Id, number).Write(datagram);
         ReceiverNonce.Write(datagram[DatagramHeader.Size..]);
         SenderNonce.Write(datagram[(DatagramHeader.Size + Nonce.Size)..]);
-        body.WrittenSpan.CopyTo(datagram[Core.Wire.HandshakeResponse.BodyOffset..]);
-        cipher.Encrypt(datagram, Core.Wire.HandshakeResponse.BodyOffset, number);
+        body.WrittenSpan.CopyTo(datagram[HandshakeResponse.BodyOffset..]);
+        cipher.Encrypt(datagram, HandshakeResponse.BodyOffset, number);
         DatagramHeader.WriteCrc(datagram);
     }
 }

@@ -59,15 +59,15 @@ internal sealed class RandomSchedule
             ("submitted", 20, ProposeCommand),
             ("barrier", RandomizeWeight(6), RequestReadBarrier),
             ("lost", RandomizeWeight(8), DropPacket),
-            ("doubled", RandomizeWeight(8), DuplicatePacket),
+            ("duplicated", RandomizeWeight(8), DuplicatePacket),
             ("paused", RandomizeWeight(2), PauseMember),
             ("crash", RandomizeWeight(1), CrashMember),
             ("restart", 4, RestartMember),
             ("compaction", RandomizeWeight(3), CompactLog),
             ("install", 8, CompleteSnapshotInstall),
-            ("refused", RandomizeWeight(2), FailSnapshotInstall),
-            ("no room", RandomizeWeight(1), FillDisk),
-            ("room", 6, FreeDiskSpace),
+            ("install failed", RandomizeWeight(2), FailSnapshotInstall),
+            ("disk full", RandomizeWeight(1), FillDisk),
+            ("disk freed", 6, FreeDiskSpace),
             ("load", 8, OpenSnapshot),
             ("parts", 20, RunSnapshotJob),
             ("link down", RandomizeWeight(1), DisconnectPeer),
@@ -75,7 +75,7 @@ internal sealed class RandomSchedule
             ("transfer", RandomizeWeight(1), TransferLeadership),
             ("cut", RandomizeWeight(2), CutLinks),
             ("heal", 3, _cluster.HealLinks),
-            ("change asked", changeWeight, ChangeMembership),
+            ("change requested", changeWeight, ChangeMembership),
         ];
         _totalWeight = _actions.Sum(action => action.Weight);
     }

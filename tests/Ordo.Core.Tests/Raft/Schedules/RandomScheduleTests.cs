@@ -16,7 +16,7 @@ public sealed class RandomScheduleTests
     private static readonly string[] RequiredEventKinds =
     [
         "lost",
-        "doubled",
+        "duplicated",
         "paused",
         "crash",
         "restart",

@@ -32,12 +32,12 @@ internal static class TraceFormatter
     }
 
     public static string Format(PersistBatch batch) =>
-        $"flushes term {batch.Term} vote {Format(batch.VotedFor)} behind {batch.PrevLogIndex}.{batch.PrevLogTerm} {Format(batch.Entries)}";
+        $"flushes term {batch.Term} vote {Format(batch.VotedFor)} prev {batch.PrevLogIndex}.{batch.PrevLogTerm} {Format(batch.Entries)}";
 
     public static string Format(SnapshotPart part) =>
         part.TotalBytes == 0
-            ? $"gives up snapshot {part.Index}.{part.Term}"
-            : $"takes \"{Encoding.UTF8.GetString(part.Bytes.Span)}\" of snapshot {part.Index}.{part.Term}{(part.IsLast ? ", and installs it" : "")}";
+            ? $"aborts snapshot {part.Index}.{part.Term}"
+            : $"receives \"{Encoding.UTF8.GetString(part.Bytes.Span)}\" of snapshot {part.Index}.{part.Term}{(part.IsLast ? ", and installs it" : "")}";
 
     public static string Format(MemberId member) => member.IsNone ? "-" : member.ToString();
 
@@ -51,11 +51,12 @@ internal static class TraceFormatter
                 $"vote? t{m.Term} last {m.LastLogIndex}.{m.LastLogTerm}{(m.IsLeadershipTransfer ? " transfer" : "")}",
             VoteReply m => $"vote t{m.Term} {FormatYesNo(m.Granted)}",
             AppendRequest m =>
-                $"append t{m.Term} behind {m.PrevLogIndex}.{m.PrevLogTerm} {Format(m.Entries)} commit {m.LeaderCommit}",
+                $"append t{m.Term} prev {m.PrevLogIndex}.{m.PrevLogTerm} {Format(m.Entries)} commit {m.LeaderCommit}",
             AppendAccepted m => $"accepted t{m.Term} match {m.MatchIndex}",
             AppendRejected m => $"rejected t{m.Term} at {m.RejectedIndex} hint {m.HintIndex}.{m.HintTerm}",
             Heartbeat m => $"heartbeat t{m.Term} round {m.Round} commit {m.LeaderCommit}",
-            HeartbeatReply m => $"heard t{m.Term} round {m.Round} received {m.ReceivedIndex} match {m.MatchIndex}",
+            HeartbeatReply m =>
+                $"heartbeat-reply t{m.Term} round {m.Round} received {m.ReceivedIndex} match {m.MatchIndex}",
             CommitNotice m => $"commit t{m.Term} {m.LeaderCommit}",
             ReadIndexRequest m => $"read? t{m.Term} #{m.Ticket}",
             ReadIndexReply m => $"read t{m.Term} #{m.Ticket} at {m.ReadIndex}",

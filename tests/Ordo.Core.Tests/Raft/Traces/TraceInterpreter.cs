@@ -34,9 +34,9 @@ internal sealed class TraceInterpreter
             ["tick"] = Tick,
             ["pause"] = AdvanceClock,
             ["timeout"] = FireNextTimer,
-            ["beat"] = FireNextTimer,
+            ["heartbeat"] = FireNextTimer,
             ["elect"] = ElectLeader,
-            ["submit"] = ProposeCommand,
+            ["propose"] = ProposeCommand,
             ["barrier"] = args => Cluster.RequestReadBarrier(GetMember(args, 0), ParseNumber(args[1])),
             ["transfer"] = TransferLeadership,
             ["change"] = ChangeMembership,
@@ -51,9 +51,9 @@ internal sealed class TraceInterpreter
                 SelectPackets(args).ForEach(p => _trace.Write($"{p.From}->{p.To} {TraceFormatter.Format(p.Message)}")),
             ["persist"] = args => Cluster.CompleteFlush(GetMember(args, 0)),
             ["install"] = CompleteSnapshotInstall,
-            ["refuse"] = args => Cluster.FailSnapshotInstall(GetMember(args, 0)),
-            ["room"] = args => Cluster.SetFreeSpace(GetMember(args, 0), hasFreeSpace: args[1] == "yes"),
-            ["load"] = args => Cluster.OpenSnapshot(GetMember(args, 0)),
+            ["fail-install"] = args => Cluster.FailSnapshotInstall(GetMember(args, 0)),
+            ["free-space"] = args => Cluster.SetFreeSpace(GetMember(args, 0), hasFreeSpace: args[1] == "yes"),
+            ["open-snapshot"] = args => Cluster.OpenSnapshot(GetMember(args, 0)),
             ["compact"] = args => Cluster.Compact(GetMember(args, 0), args.Length > 1 ? (int)ParseNumber(args[1]) : 0),
             ["crash"] = args => Cluster.Crash(GetMember(args, 0), flushSurvives: args.Contains("written")),
             ["restart"] = args => Cluster.Restart(GetMember(args, 0)),
@@ -120,7 +120,7 @@ internal sealed class TraceInterpreter
     {
         var voters = Enumerable.Range(1, (int)ParseNumber(args[0])).Select(n => new MemberId(n)).ToArray();
         var settings = args[1..].Select(arg => arg.Split('=')).ToDictionary(parts => parts[0], parts => parts[1]);
-        settings.Remove("newcomers", out var spareCount);
+        settings.Remove("spares", out var spareCount);
         var memberIds = Enumerable
             .Range(1, voters.Length + (int)ParseNumber(spareCount ?? "0"))
             .Select(n => new MemberId(n));
@@ -216,7 +216,7 @@ internal sealed class TraceInterpreter
         var origin = args.Length > 2 ? GetMember(args, 2).Id : GetMember(args, 0).Id;
         if (!Cluster.TryPropose(GetMember(args, 0), origin, args[1]))
         {
-            _trace.Write($"{args[0]} refuses {args[1]}");
+            _trace.Write($"{args[0]} rejects {args[1]}");
         }
     }
 
@@ -224,7 +224,7 @@ internal sealed class TraceInterpreter
     {
         if (!Cluster.TryTransferLeadership(GetMember(args, 0), args.Length > 1 ? GetMember(args, 1).Id : MemberId.None))
         {
-            _trace.Write($"{args[0]} refuses the transfer");
+            _trace.Write($"{args[0]} rejects the transfer");
         }
     }
 
@@ -243,7 +243,7 @@ internal sealed class TraceInterpreter
             )
         )
         {
-            _trace.Write($"{args[0]} refuses the change");
+            _trace.Write($"{args[0]} rejects the change");
         }
     }
 

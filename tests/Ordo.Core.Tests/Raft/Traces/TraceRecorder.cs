@@ -31,13 +31,13 @@ internal sealed class TraceRecorder : IStepObserver
 
         foreach (var entry in effects.CommittedEntries)
         {
-            Write($"{member.Id} delivers {TraceFormatter.Format(entry)}");
+            Write($"{member.Id} applies {TraceFormatter.Format(entry)}");
         }
 
         WriteReadBarriers(member, effects);
         if (effects.ShouldOpenSnapshot)
         {
-            Write($"{member.Id} wants its snapshot");
+            Write($"{member.Id} opens its snapshot");
         }
 
         foreach (var part in effects.ReceivedSnapshotParts)
@@ -88,7 +88,7 @@ internal sealed class TraceRecorder : IStepObserver
     {
         foreach (var (ticket, index) in effects.CompletedReadBarriers)
         {
-            Write($"{member.Id} barrier #{ticket} holds at {index}");
+            Write($"{member.Id} barrier #{ticket} completes at {index}");
         }
 
         foreach (var ticket in effects.FailedReadBarriers)

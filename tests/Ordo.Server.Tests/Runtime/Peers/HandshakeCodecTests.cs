@@ -1,7 +1,6 @@
 using Ordo.Primitives;
 using Ordo.Replication;
 using Ordo.Replication.Wire;
-using Ordo.Server.Runtime;
 
 namespace Ordo.Server.Tests.Runtime;
 

@@ -41,7 +41,7 @@ public sealed class PeerTlsTests
             (await DialAsync(IssueCertificates(ClusterCa, Host, Now.AddDays(-1)), dialer)).Error
         );
         Assert.Equal(
-            "its certificate is not of this cluster's authority (tls:authority).",
+            "its certificate is not of this cluster's authority (tls:ca).",
             (await DialAsync(IssueCertificates(CreateCa("CN=theirs"), Host, Now.AddDays(1)), dialer)).Error
         );
     }

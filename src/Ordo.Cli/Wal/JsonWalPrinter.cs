@@ -1,0 +1,121 @@
+using System.Text.Json;
+using Ordo.Raft;
+using Ordo.Replication;
+using Ordo.Storage;
+
+namespace Ordo.Cli.Wal;
+
+/// <summary>One JSON object for each item, one per line.</summary>
+internal sealed class JsonWalPrinter(TextWriter output) : WalPrinter
+{
+    protected override void WriteSegment(SegmentItem segment) => WriteItem("segment", segment, json =>
+        {
+            json.WriteString("identity", segment.Identity.ToString());
+            json.WriteNumber("generation", segment.Generation);
+            json.WriteNumber("firstRecord", segment.FirstRecordNumber);
+            json.WriteNumber("bytes", segment.SegmentBytes);
+        });
+
+    protected override void WriteRecord(RecordItem record, LogRecord content) => WriteItem("record", record, json =>
+        {
+            json.WriteNumber("number", record.RecordNumber);
+            json.WriteNumber("lastFlushedRecord", record.LastFlushedRecordNumber);
+            json.WriteNumber("term", content.Batch.Term.Value);
+            json.WriteNumber("vote", content.Batch.VotedFor.Value);
+            json.WriteNumber("incarnation", content.Incarnation);
+            json.WriteNumber("prevLogIndex", content.Batch.PrevLogIndex.Value);
+            json.WriteNumber("prevLogTerm", content.Batch.PrevLogTerm.Value);
+            json.WriteStartArray("entries");
+            foreach (var entry in content.Batch.Entries.Span)
+            {
+                WriteEntry(json, entry);
+            }
+
+            json.WriteEndArray();
+        });
+
+    protected override void WriteSeal(RecordItem record) => WriteItem("seal", record, json =>
+        {
+            json.WriteNumber("number", record.RecordNumber);
+            json.WriteNumber("lastFlushedRecord", record.LastFlushedRecordNumber);
+        });
+
+    protected override void WriteUnknownRecord(RecordItem record) => WriteItem("unknown", record, json =>
+        {
+            json.WriteNumber("number", record.RecordNumber);
+            json.WriteNumber("bytes", record.Payload.Length);
+        });
+
+    protected override void WriteEnd(LogEndItem end) => WriteItem("end", end, json =>
+        {
+            json.WriteNumber("nextRecord", end.NextRecordNumber);
+            json.WriteNumber("tornBytes", end.TornBytes);
+            json.WriteBoolean("hasTornRecord", end.HasPartialRecord);
+        });
+
+    protected override void WriteCorruption(LogErrorItem problem) =>
+        WriteItem("corruption", problem, json => json.WriteString("error", problem.Error.Message));
+
+    private static void WriteEntry(Utf8JsonWriter json, RaftEntry entry)
+    {
+        var envelope = DecodeCommand(entry);
+        json.WriteStartObject();
+        json.WriteNumber("index", entry.Index.Value);
+        json.WriteNumber("term", entry.Term.Value);
+        json.WriteString("kind", GetKindName(entry, envelope));
+        if (envelope is not null)
+        {
+            foreach (var (name, value) in GetFields(envelope))
+            {
+                WriteField(json, name, value);
+            }
+
+            json.WriteString("origin", envelope.Origin.ToString());
+            if (FormatTime(envelope) is { } time)
+            {
+                json.WriteString("time", time);
+            }
+
+            if (envelope.Session is { } session)
+            {
+                json.WriteNumber("session", session.SessionId);
+                json.WriteNumber("request", session.RequestNumber);
+                json.WriteNumber("lowestPendingRequest", session.LowestPendingNumber);
+            }
+        }
+
+        json.WriteEndObject();
+    }
+
+    private static void WriteField(Utf8JsonWriter json, string name, object value)
+    {
+        switch (value)
+        {
+            case long number:
+                json.WriteNumber(name, number);
+                break;
+            case bool flag:
+                json.WriteBoolean(name, flag);
+                break;
+            default:
+                json.WriteString(name, value.ToString());
+                break;
+        }
+    }
+
+    private void WriteItem(string kind, LogScanItem item, Action<Utf8JsonWriter> writeFields)
+    {
+        using var line = new MemoryStream();
+        using (var json = new Utf8JsonWriter(line))
+        {
+            json.WriteStartObject();
+            json.WriteString("item", kind);
+            json.WriteString("file", item.FileName);
+            json.WriteNumber("offset", item.Offset);
+            writeFields(json);
+            json.WriteEndObject();
+        }
+
+        output.WriteLine(System.Text.Encoding.UTF8.GetString(line.ToArray()));
+    }
+}

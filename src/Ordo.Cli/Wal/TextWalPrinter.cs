@@ -1,0 +1,83 @@
+using System.Text;
+using Ordo.Raft;
+using Ordo.Replication;
+using Ordo.Storage;
+
+namespace Ordo.Cli.Wal;
+
+/// <summary>One line for each segment, record and entry, each set in below what it belongs to.</summary>
+internal sealed class TextWalPrinter(TextWriter output) : WalPrinter
+{
+    protected override void WriteSegment(SegmentItem segment) =>
+        output.WriteLine(
+            $"segment {segment.FileName}: {segment.Identity}, generation {segment.Generation}, first record {segment.FirstRecordNumber}, "
+                + $"{segment.SegmentBytes} bytes"
+        );
+
+    protected override void WriteRecord(RecordItem record, LogRecord content)
+    {
+        var entries = content.Batch.Entries.Length == 1 ? "entry" : "entries";
+        output.WriteLine(
+            $"  record {record.RecordNumber} at {record.Offset}: term {content.Batch.Term}, vote {FormatMemberId(content.Batch.VotedFor)}, incarnation {content.Incarnation}, "
+                + $"{content.Batch.Entries.Length} {entries} after {content.Batch.PrevLogIndex} (term {content.Batch.PrevLogTerm}), "
+                + $"flushed before: record {record.LastFlushedRecordNumber}"
+        );
+        foreach (var entry in content.Batch.Entries.Span)
+        {
+            output.WriteLine($"    entry {entry.Index} term {entry.Term}: {FormatEntry(entry)}");
+        }
+    }
+
+    protected override void WriteSeal(RecordItem record) =>
+        output.WriteLine(
+            $"  record {record.RecordNumber} at {record.Offset}: the seal behind record {record.LastFlushedRecordNumber}"
+        );
+
+    protected override void WriteUnknownRecord(RecordItem record) =>
+        output.WriteLine(
+            $"  record {record.RecordNumber} at {record.Offset}: {record.Payload.Length} bytes that make no sense to this version"
+        );
+
+    protected override void WriteEnd(LogEndItem end)
+    {
+        var tail = end switch
+        {
+            { HasPartialRecord: true } =>
+                $"; a torn record of {end.TornBytes} bytes follows, which the next start cuts",
+            { TornBytes: > 0 } => $"; {end.TornBytes} bytes of an earlier use follow, which the next start clears",
+            _ => "",
+        };
+        output.WriteLine($"end in {end.FileName} at {end.Offset}: record {end.NextRecordNumber} comes next{tail}");
+    }
+
+    protected override void WriteCorruption(LogErrorItem problem) =>
+        output.WriteLine($"damage in {problem.FileName} at {problem.Offset}");
+
+    private static string FormatEntry(RaftEntry entry)
+    {
+        var envelope = DecodeCommand(entry);
+        var line = new StringBuilder(GetKindName(entry, envelope));
+        if (envelope is null)
+        {
+            return entry.Command.IsEmpty ? line.ToString() : $"{line} ({entry.Command.Length} bytes)";
+        }
+
+        foreach (var (name, value) in GetFields(envelope))
+        {
+            line.Append(' ').Append(name).Append('=').Append(value is bool flag ? (flag ? "true" : "false") : value);
+        }
+
+        line.Append(" origin=").Append(envelope.Origin);
+        if (FormatTime(envelope) is { } time)
+        {
+            line.Append(" time=").Append(time);
+        }
+
+        if (envelope.Session is { } session)
+        {
+            line.Append($" session={session.SessionId}/{session.RequestNumber}/{session.LowestPendingNumber}");
+        }
+
+        return line.ToString();
+    }
+}

@@ -1,0 +1,102 @@
+using Grpc.Core;
+using Ordo.Chord.Classic;
+using Ordo.Chord.Core;
+using Ordo.Chord.Core.Keys;
+using Ordo.Chord.Node;
+using Ordo.CommandLine;
+
+namespace Ordo.Chord.RegistryMode;
+
+/// <summary>
+/// Keys that come from a successor that speaks the classic protocol only, and that go to one.
+/// </summary>
+/// <param name="peerDetector">Who speaks the classic protocol only.</param>
+/// <param name="warn">Gets a line when keys stay where they should not.</param>
+internal sealed class ClassicKeyHandover(NodeHost host, PeerProtocolDetector peerDetector, Action<string> warn)
+{
+    private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(5);
+
+    /// <summary>How long the others need to see a new table: they ask for it once a second.</summary>
+    private static readonly TimeSpan TablePropagationDelay = TimeSpan.FromSeconds(1.5);
+
+    /// <summary>Takes the keys of this node's range over, once it stands in the table.</summary>
+    public async Task TakeOverAsync(CancellationToken cancellation)
+    {
+        var (successor, from, to) = await host.InvokeAsync(
+            (nodes, _) => (nodes[0].Table.Successor, nodes[0].Range.Start, nodes[0].Self.Id),
+            cancellation
+        );
+        if (GetClassicAddress(successor) is not { } address)
+        {
+            return;
+        }
+
+        using var peer = new ClassicClient(address, CallTimeout);
+        var space = host.Options.IdSpace;
+        try
+        {
+            foreach (var ids in ClassicRangeCodec.GetIdBatches(space, from, to))
+            {
+                var response = await peer.DelegateIdsAsync(new deligate_input { Ids = { ids } }, cancellation);
+                var entries = ClassicRangeCodec.ToEntries(space, response);
+                await host.InvokeAsync(
+                    (nodes, now) =>
+                    {
+                        nodes[0].ImportEntries(now, entries);
+                        return true;
+                    },
+                    cancellation
+                );
+            }
+        }
+        catch (RpcException failure)
+        {
+            warn(
+                $"node {space.Format(successor.Id)} at {successor.Address} did not hand over the keys of its old range: {failure.Status.Detail}"
+            );
+        }
+    }
+
+    /// <summary>
+    /// Gives the keys of this node to its successor, once others have had time to see in the table that it is gone.
+    /// </summary>
+    /// <returns>Why some keys were not handed over, or null on success.</returns>
+    public async Task<string?> HandOverAsync()
+    {
+        var (successor, entries) = await host.InvokeAsync(
+            (nodes, _) => (nodes[0].Table.Successor, GetOwnedEntries(nodes[0]))
+        );
+        if (entries.Count == 0 || GetClassicAddress(successor) is not { } address)
+        {
+            return null;
+        }
+
+        await Task.Delay(TablePropagationDelay);
+        using var peer = new ClassicClient(address, CallTimeout);
+        var savedCount = 0;
+        try
+        {
+            foreach (var entry in entries)
+            {
+                await peer.SaveAsync(ClassicRangeCodec.GetClassicKey(host.Options.IdSpace, entry), entry.Text!);
+                savedCount++;
+            }
+
+            return null;
+        }
+        catch (RpcException failure)
+        {
+            return $"{successor.Address} accepted only {savedCount} of {entries.Count} ({failure.Status.Detail})";
+        }
+    }
+
+    /// <summary>Copies of what others own stay with them.</summary>
+    private static List<StoreEntry> GetOwnedEntries(ChordNode node) =>
+        [.. node.Store.GetAll().Where(entry => !entry.IsTombstone && node.Range.Owns(entry.Name.KeyId))];
+
+    private HostAndPort? GetClassicAddress(NodeRef successor) =>
+        peerDetector.ClassicAddresses.Contains(successor.Address)
+        && HostAndPort.TryParse(successor.Address, out var address)
+            ? address
+            : null;
+}

@@ -1,0 +1,246 @@
+using System.Globalization;
+using Grpc.Core;
+using Ordo.Chord.Classic;
+using Ordo.Chord.Core;
+using Ordo.Chord.Node;
+using Ordo.CommandLine;
+using NodeRef = Ordo.Chord.Core.NodeRef;
+
+namespace Ordo.Chord.RegistryMode;
+
+/// <summary>A node's place in a registry's table: asks for it, follows the table, and gives it back.</summary>
+/// <param name="peerDetector">Finds out who in the table speaks what.</param>
+/// <param name="warn">Gets a line when the registry falls silent, and when it is back.</param>
+internal sealed class RegistryClient(
+    HostAndPort registry,
+    HostAndPort self,
+    PeerProtocolDetector peerDetector,
+    Action<string> warn
+) : IDisposable
+{
+    private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(2);
+
+    /// <summary>
+    /// Registration is the first call of a new process, so it includes start-up work, and the node exits if it fails.
+    /// </summary>
+    private static readonly TimeSpan RegistrationTimeout = TimeSpan.FromSeconds(15);
+
+    /// <summary>How often the table is asked for.</summary>
+    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
+
+    private readonly ClassicClient _registry = new(registry, CallTimeout);
+    private readonly SemaphoreSlim _refreshLock = new(1);
+    private bool _isFailing;
+
+    public int NodeId { get; private set; }
+
+    /// <summary>Asks for a place.</summary>
+    /// <returns>m: the ring has 2^m places.</returns>
+    /// <exception cref="RpcException">
+    /// The registry is silent or talks nonsense; FAILED_PRECONDITION: it has no place.
+    /// </exception>
+    public async Task<int> RegisterAsync(CancellationToken cancellation)
+    {
+        using var registration = new ClassicClient(registry, RegistrationTimeout);
+        var response = await registration.RegisterAsync(self, cancellation);
+        if (response.Id == ClassicMessages.NoId)
+        {
+            throw new RpcException(new Status(StatusCode.FailedPrecondition, response.M));
+        }
+
+        var isNumber = int.TryParse(response.M, NumberStyles.None, CultureInfo.InvariantCulture, out var bits);
+        if (!isNumber || bits is < 1 or > IdSpace.MaxClassicBits || response.Id < 0 || response.Id >= 1L << bits)
+        {
+            var error = $"it gave the id {response.Id} in a ring of '{response.M}' bits, which makes no sense";
+            throw new RpcException(new Status(StatusCode.FailedPrecondition, error));
+        }
+
+        NodeId = response.Id;
+        return bits;
+    }
+
+    public async Task DeregisterAsync()
+    {
+        try
+        {
+            await _registry.DeregisterAsync(NodeId);
+        }
+        catch (RpcException failure)
+        {
+            warn($"the registry at {registry} was not told that node {NodeId} is gone: {failure.Status.Detail}");
+        }
+    }
+
+    /// <summary>Follows the table until it is cancelled, or the node ends.</summary>
+    public async Task PollAsync(NodeHost host, CancellationToken stop)
+    {
+        using var timer = new PeriodicTimer(PollInterval);
+        try
+        {
+            while (!host.Completion.IsCompleted && await timer.WaitForNextTickAsync(stop))
+            {
+                await RefreshAsync(host, null, stop);
+            }
+        }
+        catch (OperationCanceledException) when (stop.IsCancellationRequested)
+        {
+            // The node leaves.
+        }
+    }
+
+    /// <summary>Looks at the table once, and gives the node what it says.</summary>
+    /// <param name="requestedId">A place whose keys its owner has asked for in the classic protocol; null for none.</param>
+    public async Task RefreshAsync(NodeHost host, int? requestedId, CancellationToken cancellation)
+    {
+        await _refreshLock.WaitAsync(cancellation);
+        try
+        {
+            var table = await FetchTableAsync(host.Options.IdSpace, cancellation);
+            if (table is null)
+            {
+                await RegisterAgainAsync(host, cancellation);
+                table = await FetchTableAsync(host.Options.IdSpace, cancellation)
+                    ?? throw new RpcException(
+                        new Status(
+                            StatusCode.FailedPrecondition,
+                            $"node {NodeId}, which it has just taken in, is not in its table"
+                        )
+                    );
+            }
+
+            if (requestedId is { } id)
+            {
+                peerDetector.MarkAsClassic(table.FindOwner(host.Options.IdSpace.FromNumber(id)));
+            }
+
+            await ApplyTableAsync(host, table, cancellation);
+            if (_isFailing)
+            {
+                _isFailing = false;
+                warn($"the registry at {registry} answers again");
+            }
+        }
+        catch (RpcException failure)
+        {
+            if (!_isFailing && !host.Completion.IsCompleted)
+            {
+                _isFailing = true;
+                var isFull = failure.StatusCode == StatusCode.FailedPrecondition;
+                var error = isFull ? "has no place for this node any more" : "does not answer";
+                warn($"the registry at {registry} {error} ({failure.Status.Detail}): the ring goes on without it");
+            }
+        }
+        finally
+        {
+            _refreshLock.Release();
+        }
+    }
+
+    public void Dispose()
+    {
+        _registry.Dispose();
+        _refreshLock.Dispose();
+    }
+
+    /// <summary>The table as the registry tells it; null when this node does not stand in it.</summary>
+    private async Task<RegistryView?> FetchTableAsync(IdSpace space, CancellationToken cancellation)
+    {
+        pft_output fingerTable;
+        try
+        {
+            fingerTable = await _registry.PopulateFingerTableAsync(NodeId, cancellation);
+        }
+        catch (RpcException failure) when (failure.StatusCode == StatusCode.NotFound)
+        {
+            return null;
+        }
+        catch (RpcException failure) when (failure.StatusCode is StatusCode.Unknown or StatusCode.Internal)
+        {
+            // Registries of another make stumble over an id that they do not know.
+            var chordInfo = await _registry.GetChordInfoAsync(cancellation);
+            if (IsRegisteredAsSelf(chordInfo.Info) == true)
+            {
+                throw;
+            }
+
+            return null;
+        }
+
+        var (entries, isComplete) = await GetAllEntriesAsync(fingerTable, cancellation);
+        return IsRegisteredAsSelf(entries) ?? !isComplete
+            ? RegistryView.Parse(
+                space,
+                new NodeRef(space.FromNumber(NodeId), self.ToString()),
+                fingerTable.Predecessor,
+                entries.Concat(fingerTable.FingerTable)
+            )
+            : null;
+    }
+
+    /// <summary>
+    /// All nodes of the table; those that this node's own fingers tell where the registry tells no more.
+    /// </summary>
+    private async Task<(IReadOnlyList<string> Entries, bool IsComplete)> GetAllEntriesAsync(
+        pft_output fingerTable,
+        CancellationToken cancellation
+    )
+    {
+        try
+        {
+            return ((await _registry.GetChordInfoAsync(cancellation)).Info, true);
+        }
+        catch (RpcException failure) when (failure.StatusCode == StatusCode.Unimplemented)
+        {
+            return (fingerTable.FingerTable, false);
+        }
+    }
+
+    /// <summary>
+    /// Whether a table has this node under its id; false when that id is another node's, null when nobody has it.
+    /// </summary>
+    private bool? IsRegisteredAsSelf(IEnumerable<string> entries)
+    {
+        bool? isSelf = null;
+        foreach (var text in entries)
+        {
+            if (ClassicNodeEntry.TryParse(text, out var entry) && entry.Id == NodeId)
+            {
+                isSelf = isSelf == true || entry.Address == self.ToString();
+            }
+        }
+
+        return isSelf;
+    }
+
+    private async Task ApplyTableAsync(NodeHost host, RegistryView table, CancellationToken cancellation)
+    {
+        await peerDetector.DetectAsync(table.OtherNodes, cancellation);
+        await host.ApplyRegistryTableAsync(
+            table.Where(peerDetector.IsKnown),
+            peerDetector.ClassicAddresses,
+            peerDetector.UnresponsiveNodes,
+            cancellation
+        );
+    }
+
+    /// <summary>Comes again with another id, when the registry took this node for dead or lost its table.</summary>
+    private async Task RegisterAgainAsync(NodeHost host, CancellationToken cancellation)
+    {
+        var previousId = NodeId;
+        var space = host.Options.IdSpace;
+        if (await RegisterAsync(cancellation) is var bits && bits != space.Bits)
+        {
+            await DeregisterAsync();
+            NodeId = previousId;
+            throw new RpcException(
+                new Status(
+                    StatusCode.FailedPrecondition,
+                    $"its ring has {bits} bits now, and this node is of one with {space.Bits}"
+                )
+            );
+        }
+
+        warn($"the registry at {registry} knew node {previousId} no more: this is node {NodeId} from now on");
+        await host.ChangeNodeIdAsync(new NodeRef(space.FromNumber(NodeId), host.Address));
+    }
+}

@@ -1,0 +1,123 @@
+using Grpc.Core;
+using Ordo.Chord.Core;
+using Ordo.CommandLine;
+
+namespace Ordo.Chord.Transport;
+
+/// <summary>The links to all other addresses, each opened with the first message to it. The loop alone sends.</summary>
+/// <param name="onConnectionLost">Called by any thread with an address that cannot be reached.</param>
+internal sealed class PeerLinkPool(string ringName, Action<string> onConnectionLost, Action<string> warn)
+    : IAsyncDisposable
+{
+    /// <summary>
+    /// How many links are open at once, enough for neighbours and fingers; the one unused for the longest time goes.
+    /// </summary>
+    private const int MaxLinks = 512;
+
+    /// <summary>How many addresses are remembered that were complained about.</summary>
+    private const int MaxWarnedAddresses = 1024;
+
+    private readonly Lock _lock = new();
+    private readonly Dictionary<string, PeerLink> _links = [];
+    private readonly HashSet<string> _warnedAddresses = [];
+    private readonly HashSet<Task> _closeTasks = [];
+    private long _useCounter;
+
+    public int Count
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return _links.Count;
+            }
+        }
+    }
+
+    public void Send(Envelope envelope)
+    {
+        if (GetOrCreateLink(envelope.To.Address) is not { } link)
+        {
+            onConnectionLost(envelope.To.Address);
+        }
+        else if (!link.Send(RingCodec.Encode(envelope)))
+        {
+            OnLinkFailed(link, new Status(StatusCode.Unavailable, "it takes nothing any more"));
+        }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        Task[] closeTasks;
+        lock (_lock)
+        {
+            foreach (var link in _links.Values)
+            {
+                _closeTasks.Add(link.DisposeAsync().AsTask());
+            }
+
+            _links.Clear();
+            closeTasks = [.. _closeTasks];
+        }
+
+        await Task.WhenAll(closeTasks);
+    }
+
+    private PeerLink? GetOrCreateLink(string address)
+    {
+        lock (_lock)
+        {
+            if (!_links.TryGetValue(address, out var link))
+            {
+                if (!HostAndPort.TryParse(address, out var parsed))
+                {
+                    return null;
+                }
+
+                EvictIfFullLocked();
+                _links.Add(address, link = new PeerLink(parsed, ringName, OnLinkFailed));
+            }
+
+            link.LastUsed = ++_useCounter;
+            return link;
+        }
+    }
+
+    private void EvictIfFullLocked()
+    {
+        if (_links.Count >= MaxLinks)
+        {
+            var oldest = _links.Values.MinBy(link => link.LastUsed)!;
+            _links.Remove(oldest.Address);
+            BeginCloseLocked(oldest.CloseAsync);
+        }
+    }
+
+    private void OnLinkFailed(PeerLink link, Status reason)
+    {
+        lock (_lock)
+        {
+            if (!_links.TryGetValue(link.Address, out var current) || current != link)
+            {
+                return;
+            }
+
+            _links.Remove(link.Address);
+            BeginCloseLocked(() => link.DisposeAsync().AsTask());
+            var isRejection = reason.StatusCode is StatusCode.FailedPrecondition or StatusCode.InvalidArgument; // A classic node has no such method, which the next table tells.
+            if (isRejection && _warnedAddresses.Count < MaxWarnedAddresses && _warnedAddresses.Add(link.Address))
+            {
+                warn($"{link.Address} refuses to talk: {reason.Detail}");
+            }
+        }
+
+        onConnectionLost(link.Address);
+    }
+
+    /// <summary>Begins to close a link. That is not waited for here: the link itself calls this at its end.</summary>
+    private void BeginCloseLocked(Func<Task> close)
+    {
+        _closeTasks.RemoveWhere(task => task.IsCompleted);
+        _closeTasks.Add(Task.Run(close));
+    }
+}

@@ -1,0 +1,31 @@
+// The ring as it changes: asked for twice a second, also after the connection was lost.
+
+const pollIntervalMs = 500;
+const timeoutMs = 5000;
+
+const fetchRing = async () => {
+  try {
+    const response = await fetch('api/ring', { signal: AbortSignal.timeout(timeoutMs) });
+    return response.ok ? await response.text() : null;
+  } catch {
+    return null;
+  }
+};
+
+// onRing takes each new picture, onState whether the node answers.
+export const watch = (onRing, onState) => {
+  let previousJson = null;
+  const poll = async () => {
+    try {
+      const ring = await fetchRing();
+      onState(ring !== null);
+      if (ring !== null && ring !== previousJson) {
+        previousJson = ring;
+        onRing(JSON.parse(ring));
+      }
+    } finally {
+      setTimeout(poll, pollIntervalMs);
+    }
+  };
+  poll();
+};

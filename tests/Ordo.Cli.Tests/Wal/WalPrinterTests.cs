@@ -1,0 +1,187 @@
+using System.Text.Json;
+using Ordo.Cli.Wal;
+using Ordo.Primitives;
+using Ordo.Raft;
+using Ordo.Replication;
+using Ordo.StateMachine;
+using Ordo.Storage;
+
+namespace Ordo.Cli.Tests.Wal;
+
+/// <summary>What <c>ordo wal</c> prints of a log.</summary>
+public sealed class WalPrinterTests
+{
+    private static readonly StorageIdentity Identity = new(
+        Guid.Parse("00000000-0000-0000-0000-0000000000c1"),
+        new MemberId(2)
+    );
+
+    [Fact]
+    public void Prints_one_line_per_segment_record_and_entry()
+    {
+        Assert.Equal(
+            """
+            segment wal-0000000000000001.log: member 2 of cluster 00000000-0000-0000-0000-0000000000c1, generation 1, first record 1, 9437184 bytes
+              record 1 at 64: term 3, vote none, incarnation 1, 0 entries after 0 (term 0), flushed before: record 0
+              record 2 at 112: term 3, vote 2, incarnation 1, 3 entries after 0 (term 0), flushed before: record 1
+                entry 1 term 3: no-op
+                entry 2 term 3: next-ids name=invoices count=5 key=order-1 origin=2/1/1 time=2026-11-21T00:00:00.000Z session=9/2/1
+                entry 3 term 3: create-sequence name=tickets start=100 step=10 keyRetentionMs=5000 origin=2/1/2 time=2026-11-21T00:00:00.000Z
+              record 3 at 224: the seal behind record 2
+              record 4 at 256: 3 bytes that make no sense to this version
+            end in wal-0000000000000001.log at 296: record 5 comes next
+            """,
+            PrintAsText(CreateSampleLog())
+        );
+    }
+
+    [Fact]
+    public void Publish_command_shows_the_topic_size_and_message_count()
+    {
+        var disk = new MemoryDisk();
+        using var log = WriteAheadLog.Open(
+            disk,
+            Identity,
+            new WalOptions { SegmentBytes = 9 * 1024 * 1024 },
+            (_, _, _) => { }
+        );
+        var publish = EncodeCommand(
+            1,
+            session: null,
+            new PublishCommand("rates", [new MessageContent(new byte[3]), new MessageContent(new byte[4])])
+        );
+        Write(
+            log,
+            new LogRecord(
+                new PersistBatch(
+                    0,
+                    new Term(3),
+                    default,
+                    default,
+                    default,
+                    new RaftEntry[] { new(new LogIndex(1), new Term(3), EntryKind.Command, publish) },
+                    default
+                ),
+                1,
+                MemberMetadata.Empty
+            )
+        );
+        Assert.Contains(
+            "entry 1 term 3: publish name=rates bytes=7 messages=2 origin=2/1/1",
+            PrintAsText(disk),
+            StringComparison.Ordinal
+        );
+    }
+
+    [Fact]
+    public void Reports_the_position_of_a_torn_tail_and_of_corruption()
+    {
+        var torn = CreateSampleLog();
+        torn.FlipBits("wal-0000000000000001.log", 256 + 32, 1);
+        Assert.EndsWith(
+            "at 256: record 4 comes next; a torn record of 35 bytes follows, which the next start cuts",
+            PrintAsText(torn),
+            StringComparison.Ordinal
+        );
+
+        var damaged = CreateSampleLog();
+        damaged.FlipBits("wal-0000000000000001.log", 112 + 40, 1);
+        Assert.EndsWith("damage in wal-0000000000000001.log at 112", PrintAsText(damaged), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Json_output_has_one_object_per_line()
+    {
+        var printed = Print(CreateSampleLog(), output => new JsonWalPrinter(output)).Split('\n');
+        var lines = printed.Select(line => JsonDocument.Parse(line).RootElement).ToList();
+        Assert.Equal(
+            ["segment", "record", "record", "seal", "unknown", "end"],
+            lines.Select(line => line.GetProperty("item").GetString())
+        );
+        Assert.Equal(
+            """{"index":2,"term":3,"kind":"next-ids","name":"invoices","count":5,"key":"order-1","origin":"2/1/1","time":"2026-"""
+                + """11-21T00:00:00.000Z","session":9,"request":2,"lowestPendingRequest":1}""",
+            lines[2].GetProperty("entries")[1].GetRawText()
+        );
+    }
+
+    private static string PrintAsText(MemoryDisk disk) => Print(disk, output => new TextWalPrinter(output));
+
+    private static string Print(MemoryDisk disk, Func<TextWriter, WalPrinter> createPrinter)
+    {
+        var output = new StringWriter { NewLine = "\n" };
+        var printer = createPrinter(output);
+        foreach (var item in LogDump.Read(disk))
+        {
+            printer.Write(item);
+        }
+
+        return output.ToString().TrimEnd('\n');
+    }
+
+    private static MemoryDisk CreateSampleLog()
+    {
+        var disk = new MemoryDisk();
+        using var log = WriteAheadLog.Open(
+            disk,
+            Identity,
+            new WalOptions { SegmentBytes = 9 * 1024 * 1024 },
+            (_, _, _) => { }
+        );
+        var next = EncodeCommand(
+            1,
+            new SessionRequestId(9, 2, 1),
+            new NextIdsCommand("invoices", 5, IdempotencyKey: "order-1")
+        );
+        var create = EncodeCommand(2, null, new CreateSequenceCommand("tickets", 100, 10, 5000));
+        Write(
+            log,
+            new LogRecord(
+                new PersistBatch(0, new Term(3), MemberId.None, default, default, default, default),
+                1,
+                MemberMetadata.Empty
+            )
+        );
+        Write(
+            log,
+            new LogRecord(
+                new PersistBatch(
+                    0,
+                    new Term(3),
+                    new MemberId(2),
+                    default,
+                    default,
+                    new RaftEntry[]
+                    {
+                        new(new LogIndex(1), new Term(3), EntryKind.NoOp, default),
+                        new(new LogIndex(2), new Term(3), EntryKind.Command, next),
+                        new(new LogIndex(3), new Term(3), EntryKind.Command, create),
+                    },
+                    default
+                ),
+                1,
+                MemberMetadata.Empty
+            )
+        );
+        log.SealTail();
+        log.Write([1, 2, 3]);
+        log.Flush();
+        return disk;
+    }
+
+    private static void Write(WriteAheadLog log, LogRecord record)
+    {
+        var payload = new ByteWriter();
+        record.Write(payload);
+        log.Write(payload.WrittenSpan);
+        log.Flush();
+    }
+
+    private static byte[] EncodeCommand(ulong number, SessionRequestId? session, Command command)
+    {
+        var bytes = new ByteWriter();
+        var time = DateTimeOffset.Parse("2026-11-21T00:00:00Z").ToUnixTimeMilliseconds();
+        CommandCodec.Encode(bytes, new Origin(new MemberId(2), 1, number), time, session, command);
+        return bytes.WrittenSpan.ToArray();
+    }
+}

@@ -1,0 +1,39 @@
+namespace Ordo.Client.Tests.Fakes;
+
+/// <summary>
+/// Time that runs faster than it does, so that time-outs and pauses come soon. No test depends on how fast: what is to
+/// happen in time has an hour of it.
+/// </summary>
+internal sealed class AcceleratedClock : TimeProvider
+{
+    private const int SpeedFactor = 20;
+
+    public override long TimestampFrequency => System.TimestampFrequency / SpeedFactor;
+
+    private long _advancedTicks;
+
+    public override long GetTimestamp() => System.GetTimestamp() + Interlocked.Read(ref _advancedTicks);
+
+    public override DateTimeOffset GetUtcNow() => DateTimeOffset.UnixEpoch + GetElapsedTime(0);
+
+    /// <summary>Lets a span pass at once for whoever looks at the clock; timers run down as before.</summary>
+    public void Advance(TimeSpan span) =>
+        Interlocked.Add(ref _advancedTicks, (long)(span.TotalSeconds * TimestampFrequency));
+
+    public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
+        new AcceleratedTimer(System.CreateTimer(callback, state, ScaleDelay(dueTime), ScaleDelay(period)));
+
+    private static TimeSpan ScaleDelay(TimeSpan span) =>
+        span <= TimeSpan.Zero
+            ? span
+            : TimeSpan.FromTicks(Math.Max(span.Ticks / SpeedFactor, TimeSpan.TicksPerMillisecond));
+
+    private sealed class AcceleratedTimer(ITimer timer) : ITimer
+    {
+        public bool Change(TimeSpan dueTime, TimeSpan period) => timer.Change(ScaleDelay(dueTime), ScaleDelay(period));
+
+        public void Dispose() => timer.Dispose();
+
+        public ValueTask DisposeAsync() => timer.DisposeAsync();
+    }
+}

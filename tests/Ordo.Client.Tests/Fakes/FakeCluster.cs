@@ -1,0 +1,192 @@
+using System.Collections.Concurrent;
+using System.Globalization;
+using Grpc.Core;
+using Ordo.Protocol.V1;
+
+namespace Ordo.Client.Tests.Fakes;
+
+/// <summary>
+/// What a cluster does, in a few lines: sequences, and sessions that do each number once. The members of a test share
+/// it, so that the ids it gave are the truth that a client is held against.
+/// </summary>
+internal sealed class FakeCluster
+{
+    private readonly Lock _lock = new();
+    private readonly Dictionary<string, Sequence> _sequences = [];
+    private readonly Dictionary<ulong, Dictionary<ulong, NextItemReply>> _sessions = [];
+    private ulong _nextSessionId = 1;
+
+    public Guid Id { get; } = Guid.NewGuid();
+
+    /// <summary>Whether it was formed: before that it has no id.</summary>
+    public bool IsBootstrapped { get; set; } = true;
+
+    public ConcurrentBag<FakeMember> Members { get; } = [];
+
+    /// <summary>How many sessions are open.</summary>
+    public int OpenSessionCount
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return _sessions.Count;
+            }
+        }
+    }
+
+    public ulong OpenSession()
+    {
+        lock (_lock)
+        {
+            _sessions.Add(_nextSessionId, []);
+            return _nextSessionId++;
+        }
+    }
+
+    public bool EndSession(ulong id)
+    {
+        lock (_lock)
+        {
+            return _sessions.Remove(id);
+        }
+    }
+
+    public void EndAllSessions()
+    {
+        lock (_lock)
+        {
+            _sessions.Clear();
+        }
+    }
+
+    /// <summary>How many ids of a sequence were given.</summary>
+    public long GetIssuedCount(string name)
+    {
+        lock (_lock)
+        {
+            return _sequences.TryGetValue(name, out var sequence)
+                ? ((sequence.Last - sequence.Start) / sequence.Step) + 1
+                : 0;
+        }
+    }
+
+    /// <summary>Does one item of a session, once.</summary>
+    public NextItemReply ApplyItem(ulong session, ulong lowestPending, NextItem item)
+    {
+        lock (_lock)
+        {
+            if (!_sessions.TryGetValue(session, out var responses))
+            {
+                return CreateErrorReply(item, StatusCode.FailedPrecondition, "session-not-found");
+            }
+
+            Assert.True(
+                item.Number >= lowestPending && item.Number - lowestPending < 1024,
+                $"The number {item.Number} is outside the window from {lowestPending} on."
+            );
+            if (responses.TryGetValue(item.Number, out var storedResponse))
+            {
+                return storedResponse;
+            }
+
+            var sequence = FindSequence(item.Name);
+            if (sequence is null && item.MustExist)
+            {
+                return responses[item.Number] = CreateErrorReply(item, StatusCode.NotFound, "sequence-not-found");
+            }
+
+            sequence ??= _sequences[item.Name] = new Sequence
+            {
+                Name = item.Name,
+                Start = 1,
+                Step = 1,
+                Last = 0,
+                KeyRetentionMs = 86_400_000,
+            };
+            var first = sequence.Last + sequence.Step;
+            sequence.Last += Math.Max(item.Count, 1) * sequence.Step;
+            return responses[item.Number] = new NextItemReply
+            {
+                Number = item.Number,
+                First = first,
+                Last = sequence.Last,
+                Step = sequence.Step,
+            };
+        }
+    }
+
+    /// <summary>Does a write of a session, once.</summary>
+    public T ApplyWrite<T>(SessionRequest request, Func<T> write)
+    {
+        lock (_lock)
+        {
+            if (!_sessions.TryGetValue(request.SessionId, out var responses))
+            {
+                throw CreateRpcException(StatusCode.FailedPrecondition, "session-not-found");
+            }
+
+            Assert.True(responses.TryAdd(request.Number, new NextItemReply()), "A write was done twice.");
+            return write();
+        }
+    }
+
+    public Sequence? FindSequence(string name)
+    {
+        lock (_lock)
+        {
+            return _sequences.GetValueOrDefault(name);
+        }
+    }
+
+    public Sequence CreateSequence(CreateRequest request) =>
+        _sequences[request.Name] = new Sequence
+        {
+            Name = request.Name,
+            Start = request.Start,
+            Step = request.Step,
+            Last = request.Start - request.Step,
+            KeyRetentionMs = request.KeyRetentionMs,
+        };
+
+    public Sequence? SetKeyRetention(SetKeyRetentionRequest request)
+    {
+        if (_sequences.TryGetValue(request.Name, out var sequence))
+        {
+            sequence.KeyRetentionMs = request.KeyRetentionMs;
+        }
+
+        return sequence;
+    }
+
+    public bool RemoveSequence(string name) => _sequences.Remove(name);
+
+    public IEnumerable<Sequence> ListSequences(string after)
+    {
+        lock (_lock)
+        {
+            return
+            [
+                .. _sequences
+                    .Values.Where(sequence => string.CompareOrdinal(sequence.Name, after) > 0)
+                    .OrderBy(sequence => sequence.Name, StringComparer.Ordinal)
+                    .Take(1000),
+            ];
+        }
+    }
+
+    public static NextItemReply CreateErrorReply(NextItem item, StatusCode code, string reason) =>
+        new()
+        {
+            Number = item.Number,
+            Code = (int)code,
+            Detail = $"Said by the test: {reason}.",
+            Reason = reason,
+        };
+
+    public static RpcException CreateRpcException(StatusCode code, string reason) =>
+        new(
+            new Status(code, string.Create(CultureInfo.InvariantCulture, $"Said by the test: {reason}.")),
+            new Metadata { { "ordo-reason", reason } }
+        );
+}

@@ -1,0 +1,333 @@
+using System.Collections.Concurrent;
+using System.Net;
+using Grpc.Core;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Ordo.Protocol.V1;
+
+namespace Ordo.Client.Tests.Fakes;
+
+/// <summary>What a member does with one item.</summary>
+internal enum ItemBehavior
+{
+    /// <summary>Does it and answers.</summary>
+    Apply,
+
+    /// <summary>Does it and says nothing.</summary>
+    ApplyWithoutReply,
+
+    /// <summary>Neither does it nor says anything.</summary>
+    Drop,
+
+    /// <summary>Refuses it as not done.</summary>
+    ReplyUnavailable,
+
+    /// <summary>Does it, and says that it does not know.</summary>
+    ApplyAndReplyOutcomeUnknown,
+
+    /// <summary>Does it, and cuts the connection before the answer.</summary>
+    ApplyAndDisconnect,
+}
+
+/// <summary>A member on a port of its own that treats items as a test says.</summary>
+internal sealed class FakeMember : IAsyncDisposable
+{
+    private readonly FakeCluster _cluster;
+    private readonly int _id;
+    private readonly ConcurrentDictionary<string, ConnectionContext> _openConnections = new();
+    private WebApplication? _app;
+    private int _totalConnectionCount;
+    private int _openStreamCount;
+    private int _activeCallCount;
+
+    private FakeMember(FakeCluster cluster, int id)
+    {
+        _cluster = cluster;
+        _id = id;
+    }
+
+    public FakeCluster Cluster => _cluster;
+
+    public int Port { get; private set; }
+
+    public string Address => $"127.0.0.1:{Port}";
+
+    /// <summary>What becomes of an item.</summary>
+    public Func<NextItem, ItemBehavior> BehaviorSelector { get; set; } = _ => ItemBehavior.Apply;
+
+    /// <summary>Fails calls with one answer; null does them.</summary>
+    public Func<string, RpcException?> CallErrorSelector { get; set; } = _ => null;
+
+    /// <summary>
+    /// Answers an item in the test's own words, after it was treated; null for those of the treatment.
+    /// </summary>
+    public Func<NextItem, NextItemReply?> ReplyOverride { get; set; } = _ => null;
+
+    /// <summary>Lets calls wait, except for streams.</summary>
+    public Func<string, Task> BeforeCall { get; set; } = _ => Task.CompletedTask;
+
+    /// <summary>Told of each call that came, except for streams.</summary>
+    public Action<string> OnCallReceived { get; set; } = _ => { };
+
+    /// <summary>Told of each item that came.</summary>
+    public Action<NextItem> OnItemReceived { get; set; } = _ => { };
+
+    /// <summary>The items of each frame that came.</summary>
+    public List<int> FrameItemCounts { get; } = [];
+
+    /// <summary>Whether it tells of the other members.</summary>
+    public bool AdvertisesPeers { get; set; } = true;
+
+    /// <summary>Connections that were made to it.</summary>
+    public int TotalConnectionCount => Volatile.Read(ref _totalConnectionCount);
+
+    /// <summary>Connections that are open.</summary>
+    public int OpenConnectionCount => _openConnections.Count;
+
+    /// <summary>Streams that are open.</summary>
+    public int OpenStreamCount => Volatile.Read(ref _openStreamCount);
+
+    /// <summary>Calls that are under way, except for streams.</summary>
+    public int ActiveCallCount => Volatile.Read(ref _activeCallCount);
+
+    public static Task<FakeMember> StartAsync(FakeCluster cluster, int id = 1, int? port = null) =>
+        TestSetup.RetryAsync(async () =>
+        {
+            var member = new FakeMember(cluster, id) { Port = port ?? FreePorts.AllocateTcp() };
+            try
+            {
+                await member.ListenAsync();
+                cluster.Members.Add(member);
+                return member;
+            }
+            catch (IOException failure) when (failure.InnerException is AddressInUseException)
+            {
+                throw new TestSetupException(failure.Message, failure);
+            }
+        });
+
+    /// <summary>Listens, for the first time or again.</summary>
+    public async Task ListenAsync()
+    {
+        var builder = WebApplication.CreateSlimBuilder();
+        builder.Logging.ClearProviders();
+        builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, Port, listen =>
+            {
+                listen.Protocols = HttpProtocols.Http2;
+                listen.Use(next =>
+                    async connection =>
+                    {
+                        Interlocked.Increment(ref _totalConnectionCount);
+                        _openConnections.TryAdd(connection.ConnectionId, connection);
+                        await next(connection);
+                        _openConnections.TryRemove(connection.ConnectionId, out _);
+                    }
+                );
+            }));
+        builder
+            .Services.AddSingleton(new FakeClusterService(this))
+            .AddSingleton(new FakeSequencesService(this))
+            .AddGrpc();
+        var app = builder.Build();
+        app.MapGrpcService<FakeClusterService>();
+        app.MapGrpcService<FakeSequencesService>();
+        try
+        {
+            await app.StartAsync();
+        }
+        catch
+        {
+            await app.DisposeAsync();
+            throw;
+        }
+
+        _app = app;
+    }
+
+    /// <summary>Is gone: connections break, and nobody listens.</summary>
+    public async Task StopAsync()
+    {
+        if (Interlocked.Exchange(ref _app, null) is { } app)
+        {
+            using var noGracePeriod = new CancellationTokenSource();
+            await noGracePeriod.CancelAsync();
+            await app.StopAsync(noGracePeriod.Token);
+            await app.DisposeAsync();
+        }
+    }
+
+    /// <summary>Breaks all connections, and goes on listening.</summary>
+    public void AbortConnections()
+    {
+        foreach (var connection in _openConnections.Values)
+        {
+            connection.Abort();
+        }
+    }
+
+    public async ValueTask DisposeAsync() => await StopAsync();
+
+    private async Task<T> HandleCallAsync<T>(ServerCallContext call, Func<T> createReply)
+    {
+        var method = call.Method[(call.Method.LastIndexOf('/') + 1)..];
+        Interlocked.Increment(ref _activeCallCount);
+        try
+        {
+            OnCallReceived(method);
+            await BeforeCall(method).WaitAsync(call.CancellationToken);
+            return CallErrorSelector(method) is { } failure ? throw failure : createReply();
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _activeCallCount);
+        }
+    }
+
+    private DescribeReply Describe() =>
+        new()
+        {
+            ResponderId = (uint)_id,
+            Leader = 1,
+            Term = 7,
+            ClusterId = _cluster.IsBootstrapped ? _cluster.Id.ToString() : "",
+            Members =
+            {
+                _cluster
+                    .Members.Where(member => AdvertisesPeers || member == this)
+                    .Select(member => new Member
+                    {
+                        Id = (uint)member._id,
+                        Role = member._id == 1 ? "leader" : "follower",
+                        Voter = true,
+                        Address = member.Address,
+                    }),
+            },
+        };
+
+    private async Task NextStreamAsync(
+        IAsyncStreamReader<NextFrame> requests,
+        IServerStreamWriter<NextReplyFrame> replies,
+        ServerCallContext call
+    )
+    {
+        Interlocked.Increment(ref _openStreamCount);
+        try
+        {
+            while (await requests.MoveNext())
+            {
+                var frame = requests.Current;
+                var replyFrame = new NextReplyFrame();
+                lock (FrameItemCounts)
+                {
+                    FrameItemCounts.Add(frame.Items.Count);
+                }
+
+                foreach (var item in frame.Items)
+                {
+                    if (HandleItem(frame, item, call) is { } reply)
+                    {
+                        replyFrame.Items.Add(reply);
+                    }
+                }
+
+                await replies.WriteAsync(replyFrame);
+            }
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _openStreamCount);
+        }
+    }
+
+    private NextItemReply? HandleItem(NextFrame frame, NextItem item, ServerCallContext call)
+    {
+        var behavior = BehaviorSelector(item);
+        var reply = behavior is ItemBehavior.Drop or ItemBehavior.ReplyUnavailable
+            ? null
+            : _cluster.ApplyItem(frame.SessionId, frame.LowestPending, item);
+        if (behavior == ItemBehavior.ApplyAndDisconnect)
+        {
+            call.GetHttpContext().Abort();
+        }
+
+        OnItemReceived(item);
+        return ReplyOverride(item)
+            ?? behavior switch
+            {
+                ItemBehavior.Apply => reply,
+                ItemBehavior.ReplyUnavailable => FakeCluster.CreateErrorReply(
+                    item,
+                    StatusCode.Unavailable,
+                    "unavailable"
+                ),
+                ItemBehavior.ApplyAndReplyOutcomeUnknown => FakeCluster.CreateErrorReply(
+                    item,
+                    StatusCode.DeadlineExceeded,
+                    "outcome-unknown"
+                ),
+                _ => null,
+            };
+    }
+
+    private sealed class FakeClusterService(FakeMember member) : Cluster.ClusterBase
+    {
+        public override Task<DescribeReply> Describe(DescribeRequest request, ServerCallContext context) =>
+            member.HandleCallAsync(context, member.Describe);
+    }
+
+    private sealed class FakeSequencesService(FakeMember member) : Sequences.SequencesBase
+    {
+        private readonly FakeCluster _cluster = member._cluster;
+
+        public override Task<OpenSessionReply> OpenSession(OpenSessionRequest request, ServerCallContext context) =>
+            member.HandleCallAsync(context, () => new OpenSessionReply { SessionId = _cluster.OpenSession() });
+
+        public override Task<CloseSessionReply> CloseSession(CloseSessionRequest request, ServerCallContext context) =>
+            member.HandleCallAsync(context, () =>
+                _cluster.EndSession(request.SessionId)
+                    ? new CloseSessionReply()
+                    : throw FakeCluster.CreateRpcException(StatusCode.NotFound, "session-not-found")
+            );
+
+        public override Task<Sequence> Create(CreateRequest request, ServerCallContext context) =>
+            member.HandleCallAsync(context, () =>
+                _cluster.ApplyWrite(request.Session, () => _cluster.CreateSequence(request))
+            );
+
+        public override Task<Sequence> SetKeyRetention(SetKeyRetentionRequest request, ServerCallContext context) =>
+            member.HandleCallAsync(context, () =>
+                _cluster.ApplyWrite(request.Session, () => _cluster.SetKeyRetention(request))
+                ?? throw CreateNotFoundException()
+            );
+
+        public override Task<RemoveReply> Remove(RemoveRequest request, ServerCallContext context) =>
+            member.HandleCallAsync(context, () =>
+                _cluster.ApplyWrite(request.Session, () =>
+                    _cluster.RemoveSequence(request.Name) ? new RemoveReply() : throw CreateNotFoundException()
+                )
+            );
+
+        public override Task<Sequence> Get(GetRequest request, ServerCallContext context) =>
+            member.HandleCallAsync(context, () =>
+                _cluster.FindSequence(request.Name) ?? throw CreateNotFoundException()
+            );
+
+        public override Task<ListReply> List(ListRequest request, ServerCallContext context) =>
+            member.HandleCallAsync(context, () =>
+                new ListReply { Sequences = { _cluster.ListSequences(request.After) } }
+            );
+
+        public override Task NextStream(
+            IAsyncStreamReader<NextFrame> requestStream,
+            IServerStreamWriter<NextReplyFrame> responseStream,
+            ServerCallContext context
+        ) => member.NextStreamAsync(requestStream, responseStream, context);
+
+        private static RpcException CreateNotFoundException() =>
+            FakeCluster.CreateRpcException(StatusCode.NotFound, "sequence-not-found");
+    }
+}

@@ -1,0 +1,54 @@
+#!/usr/bin/env bash
+# Machines for a test: the Debian of this one with a systemd, files and processes of their own each, and one network between them, 10.0.0.1 and so on.
+# Started by `unshare --fork --kill-child --pid --net --mount`, with whose process all of them end.
+# hosts.sh ROOTS CGROUPS COUNT ORDO DOTNET: where their files and their control groups are, how many, and what each has as /opt/ordo and /opt/dotnet.
+set -euo pipefail
+roots=$1 cgroups=$2 count=$3 ordo=$4 dotnet=$5
+
+# Becomes machine $1. What belongs to the kernel and not to a machine can be read and not changed: a start of systemd would set it anew.
+start_host() {
+  local root=$roots/$1 name
+  hostname "ordo$1"
+  mount --bind "$root" "$root"
+  mkdir -p "$root"/{usr,etc,var,run,tmp,proc,sys,dev,old}
+  for name in bin sbin lib lib64; do ln -s "usr/$name" "$root/$name"; done
+  mount --rbind /usr "$root/usr"
+  mount -o remount,bind,ro "$root/usr"
+  mount -t tmpfs none "$root/usr/local/bin"
+  mkdir -p "$root"/opt/{ordo,dotnet}
+  mount --bind -o ro "$ordo" "$root/opt/ordo"
+  mount --bind -o ro "$dotnet" "$root/opt/dotnet"
+  mount -t proc none "$root/proc"
+  mount --bind "$root/proc/sys" "$root/proc/sys"
+  mount -o remount,bind,ro "$root/proc/sys"
+  mount -t sysfs -o ro none "$root/sys"
+  mount -t cgroup2 none "$root/sys/fs/cgroup"
+  for name in run tmp dev; do mount -t tmpfs none "$root/$name"; done
+  for name in null zero full random urandom tty; do
+    : > "$root/dev/$name"
+    mount --bind "/dev/$name" "$root/dev/$name"
+  done
+  mkdir "$root/dev/pts" "$root/dev/shm"
+  mount -t devpts -o newinstance,ptmxmode=0666 none "$root/dev/pts"
+  ln -s pts/ptmx "$root/dev/ptmx"
+  cd "$root"
+  pivot_root . old
+  umount -l old
+  exec env -i PATH=/usr/local/bin:/usr/sbin:/usr/bin container=test setpriv --bounding-set=-sys_module,-sys_time,-sys_rawio,-mknod,-syslog \
+    "$BASH" -c "exec -a host-$1 /usr/lib/systemd/systemd --unit=basic.target"
+}
+
+if (($# > 5)); then
+  start_host "$6"
+fi
+mount --make-rprivate /
+ip link set lo up
+for ((number = 1; number <= count; number++)); do
+  ip address add "10.0.0.$number/32" dev lo
+  mkdir "$cgroups/$number"
+  (
+    echo "$BASHPID" > "$cgroups/$number/cgroup.procs"
+    exec unshare --fork --pid --mount --uts --ipc --cgroup "$BASH" "$0" "$@" "$number"
+  ) &
+done
+wait
