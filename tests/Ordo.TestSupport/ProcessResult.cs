@@ -17,7 +17,9 @@ public sealed record ProcessResult(int ExitCode, IReadOnlyList<string> OutputLin
     /// <summary>The output of a program that succeeded.</summary>
     public IReadOnlyList<string> AssertSuccess()
     {
-        Assert.True(ExitCode == 0, $"It ended with {ExitCode}: {string.Join(" | ", ErrorLines)}");
+        // A program that runs in a terminal writes its errors to standard output.
+        var lastLines = ErrorLines.Count > 0 ? ErrorLines : OutputLines.TakeLast(20);
+        Assert.True(ExitCode == 0, $"The exit code was {ExitCode}: {string.Join(" | ", lastLines)}");
         return OutputLines;
     }
 }

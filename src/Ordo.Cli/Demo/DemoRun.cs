@@ -29,8 +29,13 @@ internal sealed class DemoRun(
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(2);
     private static readonly TimeSpan FrameInterval = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan LeaderTimeout = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan RestartDelay = TimeSpan.FromSeconds(1);
+
+    /// <summary>
+    /// How long the demo waits for a leader, and a caller for an ID. On an overloaded machine a failover can exceed the
+    /// client's default timeout, and the demo should report that time instead of failing.
+    /// </summary>
+    private static readonly TimeSpan FailoverTimeout = TimeSpan.FromSeconds(60);
 
     private readonly DemoState _state = new(new SampleRecorder(MaxIds, CallerCount), CallerCount);
     private readonly List<FailoverResult> _kills = [];
@@ -65,7 +70,7 @@ internal sealed class DemoRun(
         );
         var clients = Enumerable
             .Range(0, MemberCount)
-            .Select(_ => new OrdoClient(new OrdoClientOptions { Endpoints = endpoints }))
+            .Select(_ => new OrdoClient(new OrdoClientOptions { Endpoints = endpoints, Timeout = FailoverTimeout }))
             .ToList();
         using var scenario = CancellationTokenSource.CreateLinkedTokenSource(stop, stopSource.Token);
         var monitorTask = MonitorAsync(observer);
@@ -116,6 +121,8 @@ internal sealed class DemoRun(
 
     private async Task KillLeaderAsync(CancellationToken stop)
     {
+        // On a slow machine the callers may still be connecting. A kill before that would not measure a failover.
+        await WaitUntilAllCallersAreServedAsync(since: Stopwatch.GetTimestamp(), stop);
         var victim = await WaitForLeaderAsync(excludedId: 0, stop);
         _state.ResetWaitTimes();
         _killedMember = victim;
@@ -123,10 +130,7 @@ internal sealed class DemoRun(
         var killedAt = Stopwatch.GetTimestamp();
         ReportEvent($"member {victim.Id}, the leader, was killed (SIGKILL)");
         var leader = await WaitForLeaderAsync(excludedId: victim.Id, stop);
-        while (!_state.AllWereServedSince(killedAt))
-        {
-            await Task.Delay(PollInterval, stop); // Some callers still wait for the first id after the kill.
-        }
+        await WaitUntilAllCallersAreServedAsync(since: killedAt, stop);
 
         var (failoverTime, longestWait) = (_state.GetLongestStall(), _state.GetLongestWait());
         ReportEvent(
@@ -142,11 +146,20 @@ internal sealed class DemoRun(
         _kills.Add(new FailoverResult(victim.Id, failoverTime, longestWait, leader.Id, recoveryTime));
     }
 
+    /// <summary>Waits until every caller has received an ID. A caller that times out cancels the wait.</summary>
+    private async Task WaitUntilAllCallersAreServedAsync(long since, CancellationToken stop)
+    {
+        while (!_state.AllWereServedSince(since))
+        {
+            await Task.Delay(PollInterval, stop);
+        }
+    }
+
     /// <summary>Waits until somebody leads who is not the one that was killed.</summary>
     private async Task<ClusterFileMember> WaitForLeaderAsync(int excludedId, CancellationToken stop)
     {
         var startedAt = Stopwatch.GetTimestamp();
-        while (Stopwatch.GetElapsedTime(startedAt) < LeaderTimeout)
+        while (Stopwatch.GetElapsedTime(startedAt) < FailoverTimeout)
         {
             if (_clusterInfo?.LeaderId is { } id && id != excludedId)
             {
@@ -156,7 +169,7 @@ internal sealed class DemoRun(
             await Task.Delay(PollInterval, stop);
         }
 
-        throw new CommandException($"No member has led for {LeaderTimeout.TotalSeconds:0} s.");
+        throw new CommandException($"No member has led for {FailoverTimeout.TotalSeconds:0} s.");
     }
 
     /// <summary>Looks at the cluster and draws it, until the end; when it cannot, that is the end.</summary>
