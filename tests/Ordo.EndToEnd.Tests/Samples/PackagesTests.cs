@@ -18,23 +18,7 @@ public sealed class PackagesTests : IDisposable
     [Fact]
     public async Task Shop_sample_builds_from_the_packages_and_issues_an_invoice()
     {
-        string[] packOptions =
-        [
-            "-p:NoBuild=true",
-            $"-p:Configuration={Repository.BuildConfiguration}",
-            $"-p:PackageVersion={Version}",
-            $"-p:PackageOutputPath={_folder["packages"]}",
-        ];
-        await RunDotnetAsync(
-            Repository.Root,
-            [
-                "msbuild",
-                "eng/packages.proj",
-                .. packOptions,
-                "-p:IncludeSymbols=false",
-                "-p:EnablePackageValidation=false",
-            ]
-        );
+        await PackAsync();
         CreateStandaloneShop(_folder["source"]);
         await RunDotnetAsync(_folder["source"], ["build", "-o", _folder["built"]]);
 
@@ -62,7 +46,82 @@ public sealed class PackagesTests : IDisposable
         Assert.Equal(0, await shop.StopAsync());
     }
 
+    [Fact]
+    public async Task Every_README_example_builds_from_the_packages()
+    {
+        await PackAsync();
+        var readme = await File.ReadAllTextAsync(Repository.GetFullPath("README.md"), CancellationToken);
+        var examples = readme.Split("```csharp\n").Skip(1).Select(text => text.Split("```")[0]).ToList();
+        Assert.NotEmpty(examples);
+
+        var folder = CreateApplication("Ordo.Server");
+        foreach (var example in examples)
+        {
+            await File.WriteAllTextAsync(Path.Combine(folder, "Program.cs"), example, CancellationToken);
+            await RunDotnetAsync(folder, ["build"]);
+        }
+    }
+
+    [Fact]
+    public async Task Testing_package_runs_a_member_and_hides_the_core_assemblies()
+    {
+        const string program = """
+            await using var member = await Ordo.Testing.OrdoTestMember.StartAsync();
+            Console.WriteLine(await member.Client.GetSequence("tickets").NextAsync());
+            """;
+        await PackAsync();
+        var folder = CreateApplication("Ordo.Testing");
+        var source = Path.Combine(folder, "Program.cs");
+        await File.WriteAllTextAsync(source, $"using Ordo.Client;\n{program}", CancellationToken);
+        await RunDotnetAsync(folder, ["build", "-o", _folder["built"]]);
+        var result = await TestProcess.RunAsync(folder, Path.Combine(_folder["built"], "App"), []);
+        Assert.Equal(["1"], result.AssertSuccess());
+
+        await File.WriteAllTextAsync(source, "_ = typeof(Ordo.Raft.RaftMachine);", CancellationToken);
+        var build = await TestProcess.RunAsync(folder, "dotnet", ["build", "-nodeReuse:false"]);
+        Assert.Contains(build.OutputLines, line => line.Contains("error CS0234", StringComparison.Ordinal));
+    }
+
     public void Dispose() => _folder.Dispose();
+
+    private async Task PackAsync()
+    {
+        string[] packOptions =
+        [
+            "-p:NoBuild=true",
+            $"-p:Configuration={Repository.BuildConfiguration}",
+            $"-p:PackageVersion={Version}",
+            $"-p:PackageOutputPath={_folder["packages"]}",
+        ];
+        await RunDotnetAsync(
+            Repository.Root,
+            [
+                "msbuild",
+                "eng/packages.proj",
+                .. packOptions,
+                "-p:IncludeSymbols=false",
+                "-p:EnablePackageValidation=false",
+            ]
+        );
+    }
+
+    /// <summary>Creates a web project without sources that references one package, and returns its folder.</summary>
+    private string CreateApplication(string package)
+    {
+        var folder = Directory.CreateDirectory(_folder["source"]).FullName;
+        WriteBuildProperties(folder);
+        File.WriteAllText(
+            Path.Combine(folder, "App.csproj"),
+            $"""
+            <Project Sdk="Microsoft.NET.Sdk.Web">
+              <ItemGroup>
+                <PackageReference Include="{package}" VersionOverride="{Version}" />
+              </ItemGroup>
+            </Project>
+            """
+        );
+        return folder;
+    }
 
     /// <summary>
     /// The sample with packages in place of the projects beside it. What others publish comes from where this
@@ -72,9 +131,7 @@ public sealed class PackagesTests : IDisposable
     {
         var sample = Path.Combine(Repository.Root, "samples", "Shop");
         Directory.CreateDirectory(folder);
-        foreach (
-            var file in Directory.GetFiles(sample).Append(Path.Combine(Repository.Root, "Directory.Packages.props"))
-        )
+        foreach (var file in Directory.GetFiles(sample))
         {
             File.Copy(file, Path.Combine(folder, Path.GetFileName(file)));
         }
@@ -92,6 +149,13 @@ public sealed class PackagesTests : IDisposable
 
         Assert.DoesNotContain("ProjectReference", text, StringComparison.Ordinal);
         File.WriteAllText(project, text);
+        WriteBuildProperties(folder);
+    }
+
+    /// <summary>Lets the projects in a folder restore the packed packages, without any download.</summary>
+    private void WriteBuildProperties(string folder)
+    {
+        File.Copy(Repository.GetFullPath("Directory.Packages.props"), Path.Combine(folder, "Directory.Packages.props"));
         File.WriteAllText(
             Path.Combine(folder, "Directory.Build.props"),
             $"""
