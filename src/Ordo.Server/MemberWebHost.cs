@@ -191,12 +191,4 @@ internal sealed class MemberWebHost(
         GrpcServices.Map(app);
         app.MapOpenApi().AllowUnauthenticated();
     }
-
-    /// <summary>Signals are the executable's business: several members may run in one process.</summary>
-    private sealed class NoopHostLifetime : IHostLifetime
-    {
-        public Task WaitForStartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-        public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-    }
 }

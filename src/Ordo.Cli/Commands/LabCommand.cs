@@ -1,12 +1,16 @@
 using System.CommandLine;
 using System.Net;
+using System.Net.Sockets;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.FileProviders;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
 using Ordo.Cli.Lab;
 using Ordo.CommandLine;
+using Ordo.Server;
 using Ordo.Shared;
 
 namespace Ordo.Cli.Commands;
@@ -60,7 +64,8 @@ internal static class LabCommand
         {
             using var page = await LabPage.FindOrBuildAsync(folder, stop.Token);
             using var files = new PhysicalFileProvider(page.Folder);
-            await using var app = CreateServer(port);
+            var address = new IPEndPoint(IPAddress.Loopback, port);
+            await using var app = CreateServer(address);
             app.Use(
                 async (context, next) =>
                 {
@@ -78,7 +83,15 @@ internal static class LabCommand
                     },
                 }
             );
-            await app.StartAsync(stop.Token);
+            try
+            {
+                await app.StartAsync(stop.Token);
+            }
+            catch (Exception failure) when (failure is IOException or SocketException)
+            {
+                throw LocalPorts.Check(address, $"port {port}") ?? new ListenException(failure.Message);
+            }
+
             Console.Out.WriteLine($"http://localhost:{port}/");
             await Task.Delay(Timeout.Infinite, stop.Token);
         }
@@ -90,18 +103,21 @@ internal static class LabCommand
         return 0;
     }
 
-    /// <exception cref="ListenException">The port cannot be listened on.</exception>
-    private static WebApplication CreateServer(int port)
+    private static WebApplication CreateServer(IPEndPoint address)
     {
-        var address = new IPEndPoint(IPAddress.Loopback, port);
-        if (LocalPorts.Check(address, $"port {port}") is { } portError)
-        {
-            throw portError;
-        }
-
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
-        builder.Services.AddCors();
-        builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => kestrel.Listen(address));
+        builder.Services.AddSingleton<IHostLifetime, NoopHostLifetime>().AddCors();
+        builder
+            .Logging.AddConsole(console => console.LogToStandardErrorThreshold = LogLevel.Trace)
+            .SetMinimumLevel(LogLevel.Error)
+            .AddFilter("Microsoft.Extensions.Hosting", LogLevel.None);
+        builder
+            .WebHost.UseKestrelCore()
+            .ConfigureKestrel(kestrel =>
+            {
+                kestrel.AddServerHeader = false;
+                kestrel.Listen(address);
+            });
         var app = builder.Build();
         new BrowserMiddleware().AddTo(app);
         return app;

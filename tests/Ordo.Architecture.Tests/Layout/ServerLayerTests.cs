@@ -1,0 +1,37 @@
+using Ordo.Architecture.Tests.Purity;
+
+namespace Ordo.Architecture.Tests.Layout;
+
+/// <summary>
+/// Ordo.Server has two layers in one project. The runtime and the log backends run a member, and everything else is a
+/// front end on top of them.
+/// </summary>
+public sealed class ServerLayerTests
+{
+    private static readonly Type[] ServerTypes =
+    [
+        .. ProjectAssembly.Load("Ordo.Server").GetTypes().Where(type => IsInNamespace(type, "Ordo.Server")),
+    ];
+
+    [Fact]
+    public void Runtime_and_backends_use_no_front_end()
+    {
+        var used = ILReferenceScanner.Scan(ServerTypes.Where(IsRuntimeOrBackend)).ReferencedTypes;
+        Assert.Contains(used, type => IsInNamespace(type, "Ordo.Raft"));
+        Assert.DoesNotContain(used, type => IsInNamespace(type, "Ordo.Server") && !IsRuntimeOrBackend(type));
+    }
+
+    [Fact]
+    public void Front_ends_use_neither_Raft_nor_storage()
+    {
+        var used = ILReferenceScanner.Scan(ServerTypes.Where(type => !IsRuntimeOrBackend(type))).ReferencedTypes;
+        Assert.Contains(used, IsRuntimeOrBackend);
+        Assert.DoesNotContain(used, type => IsInNamespace(type, "Ordo.Raft") || IsInNamespace(type, "Ordo.Storage"));
+    }
+
+    private static bool IsRuntimeOrBackend(Type type) =>
+        IsInNamespace(type, "Ordo.Server.Runtime") || IsInNamespace(type, "Ordo.Server.Backends");
+
+    private static bool IsInNamespace(Type type, string name) =>
+        $"{type.Namespace}.".StartsWith($"{name}.", StringComparison.Ordinal);
+}
